@@ -56,7 +56,7 @@ graft_layer(cypher DEPS algorithms graph storage env base
               procedures/snapshot_* procedures/statistics_* procedures/system_* procedures/test_* procedures/token_*"
         "warm planner/* planner/*/* plan/*"
         "warm parser/* semantic/* procedures/* regex/* functions/*_pattern*"
-        "core executor/* executor/*/* paths/* *"
+        "core executor/* executor/*/* parts/* paths/* *"
         "core **"
   EXCEPT_TESTS script_test.cc)
 # With AVX-512 the compiler could fuse multiplications and additions, and members would compute different scores.

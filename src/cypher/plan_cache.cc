@@ -3,17 +3,10 @@
 #include "base/check.h"
 
 namespace graft::cypher {
-namespace {
-
-bool fits(const PlanBasis& basis, const PlanBasis& now) {
-  return basis.catalog == now.catalog && basis.procedures == now.procedures && basis.language == now.language;
-}
-
-}  // namespace
 
 const PlanCache::Entry* PlanCache::use(std::string_view text, const PlanBasis& now) {
-  auto found = by_key_.find(Key(text, now.access, now.owner));
-  if (found == by_key_.end() || !fits(found->second->basis, now)) return nullptr;
+  auto found = by_key_.find(key_of(text, now));
+  if (found == by_key_.end() || !found->second->basis.has_same_names(now)) return nullptr;
   entries_.splice(entries_.begin(), entries_, found->second);
   return &*found->second;
 }
@@ -42,11 +35,10 @@ void PlanCache::put(std::string_view text, const PlanBasis& basis, std::shared_p
   }
   std::list<Entry> removed;
   MutexLock lock(mutex_);
-  if (auto found = by_key_.find(Key(text, basis.access, basis.owner)); found != by_key_.end())
-    remove(found->second, &removed);
+  if (auto found = by_key_.find(key_of(text, basis)); found != by_key_.end()) remove(found->second, &removed);
   entries_.push_front({std::string(text), basis, std::move(variants), bytes});
   memory_.force(memory_.bytes() + bytes);
-  by_key_.emplace(Key(entries_.front().text, basis.access, basis.owner), entries_.begin());
+  by_key_.emplace(key_of(entries_.front().text, basis), entries_.begin());
   GRAFT_CHECK(entries_.size() == by_key_.size());
   while (entries_.size() > kMaxPlans || memory_.bytes() > max_bytes_) remove(std::prev(entries_.end()), &removed);
 }
@@ -59,7 +51,7 @@ size_t PlanCache::clear() {
 }
 
 void PlanCache::remove(std::list<Entry>::iterator entry, std::list<Entry>* removed) {
-  by_key_.erase(Key(entry->text, entry->basis.access, entry->basis.owner));
+  by_key_.erase(key_of(entry->text, entry->basis));
   memory_.force(memory_.bytes() - entry->bytes);
   removed->splice(removed->end(), entries_, entry);
 }

@@ -27,10 +27,18 @@ struct PlanBasis {
   uint64_t access = 0;                                   // ReadAccess::id(); 0: no restriction
   uint64_t owner = 0;                                    // the database
   LanguageVersion language = LanguageVersion::kCypher5;  // the default of the database
+  bool entity_parameters = false;                        // see PlannerOptions
+  uint64_t part = 0;                                     // GraphPart::id; 0: a whole statement
 
+  // Whether a statement's names mean the same on both bases.
+  bool has_same_names(const PlanBasis& other) const {
+    return catalog == other.catalog && procedures == other.procedures && language == other.language;
+  }
   // Databases with equal catalogs and languages share a statement's first plan, for as long as it suits their counts.
   PlanBasis shared() const {
-    return {catalog, procedures, access, (catalog + static_cast<uint64_t>(language)) | uint64_t{1} << 63, language};
+    PlanBasis basis = *this;
+    basis.owner = (catalog + static_cast<uint64_t>(language)) | uint64_t{1} << 63;
+    return basis;
   }
 };
 
@@ -39,9 +47,9 @@ class PlanCache {
   static constexpr size_t kMaxPlans = 50'000;
   static constexpr size_t kMaxTextBytes = 64 << 10;  // longer statements are not kept
 
-  // An engine has two caches, so each keeps to half of the pool's limit. Null: no limit.
+  // Keeps to the pool's limit. Null: no limit.
   explicit PlanCache(MemoryPool* pool = nullptr)
-      : memory_(pool), max_bytes_(memory_.limit() / 2), max_plan_bytes_(max_bytes_ / 8) {}
+      : memory_(pool), max_bytes_(memory_.limit()), max_plan_bytes_(max_bytes_ / 8) {}
 
   static constexpr size_t kMaxVariants = 16;
   using Variants = std::vector<std::shared_ptr<const PreparedQuery>>;  // the newest first
@@ -55,7 +63,10 @@ class PlanCache {
   size_t clear();  // returns the number of plans removed
 
  private:
-  using Key = std::tuple<std::string_view, uint64_t, uint64_t>;  // the text, PlanBasis::access and owner
+  using Key = std::tuple<std::string_view, uint64_t, uint64_t, bool, uint64_t>;
+  static Key key_of(std::string_view text, const PlanBasis& basis) {
+    return {text, basis.access, basis.owner, basis.entity_parameters, basis.part};
+  }
   struct Entry {
     std::string text;
     PlanBasis basis;

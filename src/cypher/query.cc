@@ -5,6 +5,7 @@
 #include "cypher/executor/parallel/morsels.h"
 #include "cypher/executor/plan_execution.h"
 #include "cypher/functions/foreign_entities.h"
+#include "cypher/parser/copy_tree.h"
 #include "cypher/parser/database_command.h"
 #include "cypher/parser/parser.h"
 #include "cypher/plan/describe.h"
@@ -31,25 +32,15 @@
 namespace graft::cypher {
 namespace {
 
-std::optional<env::Duration> wait_of(const Statement& statement) {
-  if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
-  constexpr uint64_t kLongestSeconds = 86'400;
-  const std::optional<uint64_t> seconds = static_cast<const DatabaseCommand&>(*statement.command).wait_seconds;
-  if (!seconds) return std::nullopt;
-  return std::chrono::seconds(std::min(*seconds, kLongestSeconds));
-}
-
-std::optional<UsedDatabase> copy_source_of(const Statement& statement) {
-  if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return std::nullopt;
-  return static_cast<const DatabaseCommand&>(*statement.command).source;
+const DatabaseCommand* database_command_of(const Statement& statement) {
+  if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return nullptr;
+  return static_cast<const DatabaseCommand*>(statement.command);
 }
 
 bool is_dropping_command(const Statement& statement) {
-  if (statement.command == nullptr) return false;
-  const CommandKind kind = statement.command->kind;
-  if (kind != CommandKind::kDatabase) return kind == CommandKind::kDropIndex;
-  const DatabaseVerb verb = static_cast<const DatabaseCommand&>(*statement.command).verb;
-  return verb == DatabaseVerb::kDrop || verb == DatabaseVerb::kPurge;
+  if (const DatabaseCommand* command = database_command_of(statement))
+    return command->verb == DatabaseVerb::kDrop || command->verb == DatabaseVerb::kPurge;
+  return statement.command != nullptr && statement.command->kind == CommandKind::kDropIndex;
 }
 
 IsOwnGraph own_graph_of(const graph::GraphView& view, const FilterSampler* sampler) {
@@ -69,48 +60,105 @@ Status check_change_inside(const std::string& property, const graph::GraphView& 
                            property, graph::cypher_name(database.name))};
 }
 
+// What the engine is asked to plan.
+struct StatementSource {
+  std::string_view text;
+  bool entity_parameters = false;   // see PlannerOptions
+  const GraphPart* part = nullptr;  // has the tree of `text`; null for a whole statement
+};
+
+// A statement after its analysis. It is immutable, and all plans of the statement share it.
+struct AnalysedStatement {
+  std::string text;
+  StatementSource source;  // a part is valid while it runs, because the statement around it is running too
+  PlanBasis basis;
+  std::shared_ptr<const ProcedureRegistry> registry;  // with the stored procedures and functions that it calls
+  Arena arena;
+  Statement statement;
+  Analysis analysis;
+  std::string shape;
+  uint64_t bytes = 0;
+
+  // Whether each USE that was taken for the statement's own graph, or for another one, still is that.
+  // sampler: null if the parameters are not known yet.
+  bool has_same_graphs(const graph::GraphView& view, const FilterSampler* sampler) const {
+    return std::ranges::all_of(analysis.graph_names, [&](const auto& entry) {
+      const auto& [used, is_own] = entry;
+      return (!used.is_parameter || sampler != nullptr) && own_graph_of(view, sampler)(used) == is_own;
+    });
+  }
+};
+
+uint64_t heap_bytes_since(int64_t before) {
+  return static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - before, 0));
+}
+
+// A statement whose analysis has failed, perhaps for want of a stored routine. The routine may be missing only from
+// this view, because a server plans before it follows USE or waits for the client's bookmarks. So the statement counts
+// as a read, which takes the server through those steps, and it fails only when it is started.
+class Unresolved final : public PreparedQuery {
+ public:
+  Unresolved(const AnalysedStatement& failed, Error why) : error(std::move(why)) {
+    if (!failed.statement.used_databases.empty()) used_ = failed.statement.used_databases.front();
+    fingerprint_ = statement_fingerprint(failed.text);
+    shape_ = {failed.shape, checksum64(failed.shape)};
+  }
+  const std::vector<std::string>& columns() const override { return columns_; }
+  QueryMode mode() const override { return QueryMode::kNormal; }
+  QueryType type() const override { return QueryType::kRead; }
+  bool is_server_call() const override { return false; }
+  bool expects_large_write() const override { return false; }
+  Effects effects() const override { return {}; }
+  const std::vector<Notification>& notifications() const override { return notifications_; }
+  PlanDescription plan() const override { return {.operator_name = "Unresolved"}; }
+  Result<std::string> used_database(const graph::Map& parameters) const override {
+    return used_ ? used_name(*used_, parameters) : std::string();
+  }
+
+  const Error error;
+
+ private:
+  std::optional<UsedDatabase> used_;
+  const std::vector<std::string> columns_;
+  const std::vector<Notification> notifications_;
+};
+
+const Error* error_of_unresolved(const PreparedQuery& query) {
+  return typeid(query) == typeid(Unresolved) ? &static_cast<const Unresolved&>(query).error : nullptr;
+}
+
 class Prepared final : public PreparedQuery {
  public:
   // unproved: the plan for versions in which a proof of `planned` fails; null if it has none.
-  Prepared(std::string_view text, PlannedStatement planned, std::shared_ptr<const Plan> unproved,
-           std::vector<Notification> notifications, const Statement& statement, Analysis analysis, bool restricted,
-           uint64_t bytes, std::string shape)
-      : text_(text.substr(0, PlanCache::kMaxTextBytes)),
+  Prepared(std::shared_ptr<const AnalysedStatement> analysed, PlannedStatement planned,
+           std::shared_ptr<const Plan> unproved, std::vector<Notification> notifications, bool restricted,
+           uint64_t bytes)
+      : analysed_(std::move(analysed)),
+        statement_(analysed_->statement),
+        analysis_(analysed_->analysis),
         planned_(std::move(planned)),
         unproved_(std::move(unproved)),
         notifications_(std::move(notifications)),
-        mode_(statement.mode),
-        language_(statement.language),
-        calls_server_(analysis.calls_server),
-        standalone_call_(analysis.standalone_call),
-        bytes_(bytes + text_.size()),
+        bytes_(bytes + analysed_->bytes),
         restricted_(restricted),
         begins_with_batches_(begins_with_batches(*planned_.plan->root)),
-        depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)),
-        effects_(analysis.effects),
-        effects_outside_use_(analysis.effects_outside_use),
-        parts_(std::move(analysis.parts)),
-        graph_names_(std::move(analysis.graph_names)),
-        searched_indexes_(std::move(analysis.searched_indexes)),
-        library_functions_(std::move(analysis.library_functions)),
-        used_databases_(statement.used_databases),
-        copy_source_(copy_source_of(statement)),
-        wait_(wait_of(statement)) {
-    fingerprint_ = statement_fingerprint(text);
-    only_frees_space = is_dropping_command(statement) || (standalone_call_ && effects_.has(Effect::kFreesSpace));
-    shape_.hash = checksum64(shape);
-    shape_.text = std::move(shape);
-    GRAFT_CHECK(planned_.type == QueryType::kRead || effects_.writes());
-    if (wait_) columns_ = {"address", "state", "message", "success"};
+        depends_on_call_(std::ranges::any_of(planned_.samples_used, &SampleUsed::each_call)) {
+    fingerprint_ = statement_fingerprint(analysed_->text);
+    shape_ = {analysed_->shape, checksum64(analysed_->shape)};
+    GRAFT_CHECK(planned_.type == QueryType::kRead || effects().writes());
+    if (waits_for_members()) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
     for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
       columns_.push_back(column.first);
   }
   const std::vector<std::string>& columns() const override { return columns_; }
-  QueryMode mode() const override { return mode_; }
+  QueryMode mode() const override { return statement_.mode; }
   QueryType type() const override { return planned_.type; }
-  bool calls_server() const override { return calls_server_; }
-  bool is_server_call() const override { return calls_server_ && standalone_call_; }
+  bool calls_server() const override { return analysis_.calls_server; }
+  bool is_server_call() const override { return analysis_.calls_server && analysis_.standalone_call; }
+  bool only_frees_space() const override {
+    return is_dropping_command(statement_) || (analysis_.standalone_call && effects().has(Effect::kFreesSpace));
+  }
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
   PlanDescription plan() const override {
@@ -120,11 +168,11 @@ class Prepared final : public PreparedQuery {
   }
   uint64_t memory_bytes() const override { return bytes_; }
 
-  bool commits_in_batches() const override { return effects_.has(Effect::kCommitsBatches) || begins_with_batches_; }
-  Effects effects() const override { return effects_; }
+  bool commits_in_batches() const override { return effects().has(Effect::kCommitsBatches) || begins_with_batches_; }
+  Effects effects() const override { return analysis_.effects; }
   std::vector<std::string> searched_indexes(const graph::Map& parameters) const override {
     std::vector<std::string> names;
-    for (const GivenName& given : searched_indexes_) {
+    for (const GivenName& given : analysis_.searched_indexes) {
       if (!given.is_parameter) names.push_back(given.text);
       for (const auto& [name, value] : parameters) {
         if (given.is_parameter && name == given.text && value.type() == graph::ValueType::kString)
@@ -133,30 +181,36 @@ class Prepared final : public PreparedQuery {
     }
     return names;
   }
-  Effects effects_outside_use() const override { return effects_outside_use_; }
+  Effects effects_outside_use() const override { return analysis_.effects_outside_use; }
   Result<PartGraphs> part_graphs(const graph::Map& parameters, const graph::GraphView& view,
                                  std::string_view moment) const override {
-    return graphs_of_parts(parts_, parameters, view, moment);
+    return graphs_of_parts(analysis_.parts, parameters, view, moment);
   }
   // A subquery that writes chooses the database too, unless the clauses around it need that of the session.
   Result<std::string> used_database(const graph::Map& parameters) const override {
-    if (used_databases_.empty() || (!used_databases_.front().leading && effects_outside_use_.uses_graph()))
-      return std::string();
-    return used_name(used_databases_.front(), parameters);
+    const std::vector<UsedDatabase>& used = used_databases();
+    if (used.empty() || (!used.front().leading && effects_outside_use().uses_graph())) return std::string();
+    return used_name(used.front(), parameters);
   }
   Result<std::string> copied_database(const graph::Map& parameters) const override {
-    return copy_source_ ? used_name(*copy_source_, parameters) : std::string();
+    const DatabaseCommand* command = database_command_of(statement_);
+    return command != nullptr && command->source ? used_name(*command->source, parameters) : std::string();
   }
-  std::optional<env::Duration> waits_for_members() const override { return wait_; }
+  std::optional<env::Duration> waits_for_members() const override {
+    constexpr uint64_t kLongestSeconds = 86'400;
+    const DatabaseCommand* command = database_command_of(statement_);
+    if (command == nullptr || !command->wait_seconds) return std::nullopt;
+    return std::chrono::seconds(std::min(*command->wait_seconds, kLongestSeconds));
+  }
   bool is_large_pure_read(const graph::GraphView& view) const override {
     return Morsels::any_in(*planned_.plan->root, view) && is_pure_read();
   }
 
-  bool is_pure_read() const { return effects_.only({Effect::kReadsGraph}) && is_deterministic(*planned_.plan->root); }
+  bool is_pure_read() const { return effects().only({Effect::kReadsGraph}) && is_deterministic(*planned_.plan->root); }
   // Users share plans, so each execution checks its own user.
   Status check_functions(const graph::AccessRights* rights) const {
     if (rights == nullptr || rights->unlimited()) return {};
-    for (const std::string& name : library_functions_) {
+    for (const std::string& name : analysis_.library_functions) {
       if (rights->is_denied(graph::PrivilegeAction::kExecuteFunction, name))
         return Error{ErrorCode::kForbidden,
                      "Executing the function '" + name + "' is not allowed for " + rights->description() + "."};
@@ -164,10 +218,10 @@ class Prepared final : public PreparedQuery {
     return {};
   }
   const PlannedStatement& planned() const { return planned_; }
-  const std::vector<UsedDatabase>& used_databases() const { return used_databases_; }
-  std::string_view text() const { return whole_text().substr(0, kMaxTextBytes); }
-  std::string_view whole_text() const { return text_; }  // if the statement can be cached
-  LanguageVersion language() const { return language_; }
+  const std::shared_ptr<const AnalysedStatement>& analysed() const { return analysed_; }
+  const std::vector<UsedDatabase>& used_databases() const { return statement_.used_databases; }
+  std::string_view text() const { return std::string_view(analysed_->text).substr(0, kMaxTextBytes); }
+  LanguageVersion language() const { return statement_.language; }
 
   // The version may be another than the one that the statement was prepared on.
   const Plan* plan_for(const graph::GraphView& view) const {
@@ -180,10 +234,8 @@ class Prepared final : public PreparedQuery {
   }
   // sampler: null if the parameters are not known yet.
   bool holds_in(const graph::GraphView& view, const FilterSampler* sampler) const {
-    for (const auto& [used, is_own] : graph_names_) {
-      if ((used.is_parameter && sampler == nullptr) || own_graph_of(view, sampler)(used) != is_own) return false;
-    }
-    return still_hold(planned_.counts_used, view.everything()) && proofs_hold(planned_, view);
+    return analysed_->has_same_graphs(view, sampler) && still_hold(planned_.counts_used, view.everything()) &&
+           proofs_hold(planned_, view);
   }
   bool depends_on_call() const { return depends_on_call_; }
   // Counts a use of the plan. False: it takes a look at the data to tell whether the plan is good. sampler: null if
@@ -197,34 +249,21 @@ class Prepared final : public PreparedQuery {
     return true;
   }
 
-  std::shared_ptr<const ProcedureRegistry> registry;  // owns the stored procedures and functions that the plan calls
-  std::string changed_inside;                         // see Analysis
-  std::optional<Error> deferred_error;                // see Engine::make_placeholder
-  bool only_frees_space = false;
   mutable std::atomic<uint64_t> work_limit{UINT64_MAX};  // see PlanReview
 
  private:
   static constexpr size_t kMaxTextBytes = 2048;     // more than a crash report shows
   static constexpr uint32_t kUsesPerSampling = 32;  // values may change while all counts stay
 
-  std::string text_;
+  const std::shared_ptr<const AnalysedStatement> analysed_;
+  const Statement& statement_;
+  const Analysis& analysis_;
   PlannedStatement planned_;
   std::shared_ptr<const Plan> unproved_;
   std::vector<Notification> notifications_;
-  QueryMode mode_;
-  LanguageVersion language_;
-  bool calls_server_, standalone_call_;
   uint64_t bytes_;
   bool restricted_, begins_with_batches_, depends_on_call_;
   mutable std::atomic<uint32_t> uses_{0};  // since all samples were last checked
-  Effects effects_, effects_outside_use_;
-  std::vector<UsedDatabase> parts_;
-  std::vector<std::pair<UsedDatabase, bool>> graph_names_;
-  std::vector<GivenName> searched_indexes_;
-  std::set<std::string> library_functions_;
-  std::vector<UsedDatabase> used_databases_;
-  std::optional<UsedDatabase> copy_source_;
-  std::optional<env::Duration> wait_;
   std::vector<std::string> columns_;
 };
 
@@ -261,45 +300,19 @@ env::StatementIdentity identify_statement(std::string_view text, uint64_t finger
 class Engine final : public QueryEngine, public NestedStatements {
  public:
   Engine(std::shared_ptr<const ProcedureRegistry> procedures, PlannerOptions options, MemoryPool* plans)
-      : procedures_(std::move(procedures)), options_(options), cache_(plans) {
-    if (!std::exchange(options.entity_parameters, true))
-      for_entities_ = std::make_unique<Engine>(procedures_, options, plans);
+      : procedures_(std::move(procedures)), options_(options), cache_(plans) {}
+
+  using QueryOrError = std::variant<std::shared_ptr<const PreparedQuery>, QueryError>;
+  QueryOrError prepare(std::string_view text, const graph::GraphView& view, Planning* limits,
+                       bool entity_parameters) override {
+    if (auto cached = find_prepared(text, view, entity_parameters)) return cached;
+    return prepare_source({text, entity_parameters}, view, limits);
   }
 
-  std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
-                                                                         const graph::GraphView& view,
-                                                                         Planning* limits) override {
-    if (auto cached = find_prepared(text, view)) return cached;
-    const env::RunningStatement running(limits == nullptr
-                                            ? env::StatementIdentity{.text = text}
-                                            : identify_statement(text, statement_fingerprint(text), limits->options()));
-    try {
-      FilterSampler sampler(view, limits == nullptr ? nullptr : &limits->options());
-      const auto work = [&] { return choose_or_make(text, view, &sampler); };
-      return limits == nullptr ? work() : limits->run(work);
-    } catch (QueryError& error) {
-      return with_picture(std::move(error), text);
-    } catch (Planning::Ended& ended) {
-      return std::move(ended.why);
-    } catch (const std::bad_alloc&) {
-      throw;  // for the caller's env::expendable
-    } catch (const std::exception& exception) {
-      if (!running.is_outermost()) throw;  // the procedure that runs a nested statement might swallow a QueryError
-      return QueryError{ErrorCode::kInternal, internal_error(exception).message, {}};
-    }
+  std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view,
+                                                     bool entity_parameters) override {
+    return find_cached({text, entity_parameters}, view);
   }
-
-  std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) override {
-    const PlanBasis basis = basis_of(view);
-    auto cached = cache_.find(text, basis);
-    if (cached == nullptr && view.database() != 0) cached = cache_.find(text, basis.shared());
-    const auto* prepared = static_cast<const Prepared*>(cached.get());
-    if (prepared == nullptr || !prepared->holds_in(view, nullptr) || !prepared->use(nullptr)) return nullptr;
-    cached_.fetch_add(1, std::memory_order_relaxed);
-    return cached;
-  }
-
-  QueryEngine& for_entity_parameters() override { return for_entities_ != nullptr ? *for_entities_ : *this; }
 
   bool begins_with_server_command(std::string_view text) const override {
     return cypher::begins_with_server_command(text, *procedures_);
@@ -311,11 +324,11 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   std::unique_ptr<Execution> start(std::shared_ptr<const PreparedQuery> query, const graph::GraphView& view,
                                    graph::GraphMutations* transaction, ExecutionOptions options) override {
+    if (const Error* error = error_of_unresolved(*query)) return refused_execution(*error);
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (prepared.deferred_error) return refused_execution(*prepared.deferred_error);
     if (Status allowed = prepared.check_functions(options.procedure_context.rights); !allowed.ok())
       return refused_execution(std::move(allowed).error());
-    if (Status allowed = check_change_inside(prepared.changed_inside, view); !allowed.ok())
+    if (Status allowed = check_change_inside(prepared.analysed()->analysis.changed_inside, view); !allowed.ok())
       return refused_execution(std::move(allowed).error());
     const bool needs_graph = prepared.effects().needs_graph();
     const graph::DatabaseNo database = needs_graph ? view.database() : options.procedure_context.database;
@@ -354,13 +367,13 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text, graph::Map parameters,
                                                 QueryType allowed) override {
-    if (for_entities_ != nullptr && allowed != QueryType::kRead &&
-        std::ranges::any_of(parameters, [](const auto& parameter) { return holds_entity(parameter.second); }))
-      return for_entities_->start_nested(context, text, std::move(parameters), allowed);
-    const std::shared_ptr<const PreparedQuery> query = prepare_nested(context, text);
+    const bool entity_parameters =
+        allowed != QueryType::kRead &&
+        std::ranges::any_of(parameters, [](const auto& parameter) { return holds_entity(parameter.second); });
+    const std::shared_ptr<const PreparedQuery> query = prepare_within(context, {text, entity_parameters});
+    if (const Error* error = error_of_unresolved(*query)) throw_error(*error);
     check_may_be_nested(*query, allowed, *procedures_);
     const auto& prepared = static_cast<const Prepared&>(*query);
-    if (prepared.deferred_error) throw_error(*prepared.deferred_error);
     unwrap(prepared.check_functions(context.options().procedure_context.rights));
     if (const Status used = check_used_databases(prepared.used_databases(), parameters, context.view(),
                                                  context.view().database(), context.options().moment, true);
@@ -371,43 +384,81 @@ class Engine final : public QueryEngine, public NestedStatements {
   }
 
   std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) override {
-    std::shared_ptr<const PreparedQuery> query = find_prepared(text, context.view());
-    if (query == nullptr) {
-      context.refuse_briefly();
-      const NestedMark mark(context.options(), statement_fingerprint(text));
-      auto made = prepare(text, context.view(), nullptr);  // the caller's WorkMeter applies its limits
-      context.check();
-      if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->error());
-      query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
-    }
-    return query;
+    return prepare_within(context, {text});
   }
 
-  Part start_part(QueryContext& caller, std::string_view text, const graph::GraphView& view,
+  Part start_part(QueryContext& caller, const GraphPart& part, const graph::GraphView& view,
                   ExecutionOptions options) override {
-    std::shared_ptr<const PreparedQuery> query = find_prepared(text, view);
+    const StatementSource source{.text = part.text, .part = &part};
+    std::shared_ptr<const PreparedQuery> query = find_cached(source, view);
     if (query == nullptr) {
       caller.refuse_briefly();
-      const NestedMark mark(caller.options(), statement_fingerprint(text));
+      const NestedMark mark(caller.options(), statement_fingerprint(part.text));
       Planning limits(options);
-      std::variant<std::shared_ptr<const PreparedQuery>, QueryError> made;
-      caller.run_stoppable([&] { made = prepare(text, view, &limits); }, [&] { limits.cancel(ErrorCode::kCancelled); });
+      QueryOrError made;
+      caller.run_stoppable([&] { made = prepare_source(source, view, &limits); },
+                           [&] { limits.cancel(ErrorCode::kCancelled); });
       if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->error());
       query = std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
     }
+    if (const Error* error = error_of_unresolved(*query)) throw_error(*error);
     check_may_be_nested(*query, QueryType::kRead, *procedures_);
     return {query, start(query, view, nullptr, std::move(options)), query->columns(), query->notifications()};
   }
 
-  size_t clear_plans() override {
-    return cache_.clear() + (for_entities_ == nullptr ? 0 : for_entities_->clear_plans());
-  }
+  size_t clear_plans() override { return cache_.clear(); }
 
  private:
-  PlanBasis basis_of(const graph::GraphView& view) const {
+  PlanBasis basis_of(const StatementSource& source, const graph::GraphView& view) const {
     const auto access = view.access();
-    return {view.catalog().version(), procedures_->version(), access == nullptr ? 0 : access->id(), view.database(),
-            default_language(view)};
+    return {view.catalog().version(),
+            procedures_->version(),
+            access == nullptr ? 0 : access->id(),
+            view.database(),
+            default_language(view),
+            source.entity_parameters,
+            source.part == nullptr ? 0 : source.part->id};
+  }
+
+  std::shared_ptr<const PreparedQuery> find_cached(const StatementSource& source, const graph::GraphView& view) {
+    const PlanBasis basis = basis_of(source, view);
+    auto cached = cache_.find(source.text, basis);
+    if (cached == nullptr && view.database() != 0) cached = cache_.find(source.text, basis.shared());
+    const auto* prepared = static_cast<const Prepared*>(cached.get());
+    if (prepared == nullptr || !prepared->holds_in(view, nullptr) || !prepared->use(nullptr)) return nullptr;
+    cached_.fetch_add(1, std::memory_order_relaxed);
+    return cached;
+  }
+
+  QueryOrError prepare_source(const StatementSource& source, const graph::GraphView& view, Planning* limits) {
+    const std::string_view text = source.text;
+    const env::RunningStatement running(limits == nullptr
+                                            ? env::StatementIdentity{.text = text}
+                                            : identify_statement(text, statement_fingerprint(text), limits->options()));
+    try {
+      FilterSampler sampler(view, limits == nullptr ? nullptr : &limits->options());
+      const auto work = [&] { return choose_or_make(source, view, &sampler); };
+      return limits == nullptr ? work() : limits->run(work);
+    } catch (QueryError& error) {
+      return with_picture(std::move(error), source.part != nullptr ? source.part->statement.text : text);
+    } catch (Planning::Ended& ended) {
+      return std::move(ended.why);
+    } catch (const std::bad_alloc&) {
+      throw;  // for the caller's env::expendable
+    } catch (const std::exception& exception) {
+      if (!running.is_outermost()) throw;  // the procedure that runs a nested statement might swallow a QueryError
+      return QueryError{ErrorCode::kInternal, internal_error(exception).message, {}};
+    }
+  }
+
+  std::shared_ptr<const PreparedQuery> prepare_within(QueryContext& context, const StatementSource& source) {
+    if (auto cached = find_cached(source, context.view())) return cached;
+    context.refuse_briefly();
+    const NestedMark mark(context.options(), statement_fingerprint(source.text));
+    QueryOrError made = prepare_source(source, context.view(), nullptr);  // the caller's WorkMeter applies its limits
+    context.check();
+    if (const auto* error = std::get_if<QueryError>(&made)) throw_error(error->error());
+    return std::get<std::shared_ptr<const PreparedQuery>>(std::move(made));
   }
 
   // A failure of this planning is no failure of the statement, unless the statement itself has reached a limit.
@@ -441,8 +492,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     FilterSampler sampler(view, &context.options());
     // Only the samples differ, so that a proof or a cache does not pass for a better plan.
     const PlannedStatement sampled =
-        plan_again(running.whole_text(), view, running.registry != nullptr ? *running.registry : *procedures_,
-                   {.sampler = &sampler, .fixed_graph = running.planned().fixed_graph}, true);
+        plan(*running.analysed(), view, {.sampler = &sampler, .fixed_graph = running.planned().fixed_graph}, true);
     if (have_same_operators(sampled, running.planned())) {
       *work_limit = std::max(*work_limit, work_limit_after(sampled.expected_work));
       return nullptr;
@@ -453,21 +503,25 @@ class Engine final : public QueryEngine, public NestedStatements {
       *work_limit = std::max(proof, 2 * work);
       return nullptr;
     }
-    auto better = choose_or_make(running.whole_text(), view, &sampler, &running);
-    const bool fits = better->columns() == running.columns() && better->type() == running.type();  // not a placeholder
+    auto better = choose_or_make(running.analysed()->source, view, &sampler, &running);
+    // The statement may have replaced a stored routine that it calls.
+    const bool fits = error_of_unresolved(*better) == nullptr && better->columns() == running.columns() &&
+                      better->type() == running.type();
     return fits ? better : nullptr;
   }
 
   // refuted: a plan that has to be replaced by one with samples. From then on, all plans of the statement have samples.
-  std::shared_ptr<const PreparedQuery> choose_or_make(std::string_view text, const graph::GraphView& view,
+  std::shared_ptr<const PreparedQuery> choose_or_make(const StatementSource& source, const graph::GraphView& view,
                                                       FilterSampler* sampler, const Prepared* refuted = nullptr) {
     bool corrects = refuted != nullptr;
     PlanCache::Variants others;
-    const PlanBasis basis = basis_of(view);
-    PlanCache::Variants known = cache_.variants(text, basis);
-    if (known.empty() && view.database() != 0) known = cache_.variants(text, basis.shared());
+    const PlanBasis basis = basis_of(source, view);
+    PlanCache::Variants known = cache_.variants(source.text, basis);
+    if (known.empty() && view.database() != 0) known = cache_.variants(source.text, basis.shared());
+    const Prepared* earlier = refuted;
     for (const auto& cached : known) {
       const auto& prepared = static_cast<const Prepared&>(*cached);
+      earlier = &prepared;
       if (&prepared == refuted || !prepared.holds_in(view, sampler)) continue;
       corrects |= prepared.planned().corrected;
       if (prepared.use(sampler)) {
@@ -476,92 +530,89 @@ class Engine final : public QueryEngine, public NestedStatements {
       }
       if (prepared.depends_on_call()) others.push_back(cached);
     }
-    std::shared_ptr<const PreparedQuery> query = make(text, view, sampler, corrects);
+    std::shared_ptr<const AnalysedStatement> analysed = earlier == nullptr ? nullptr : earlier->analysed();
+    if (analysed == nullptr || !analysed->basis.has_same_names(basis) || !analysed->has_same_graphs(view, sampler)) {
+      const auto fresh = std::make_shared<AnalysedStatement>();
+      if (Status status = analyse(source, view, sampler, fresh.get()); !status.ok())
+        return std::make_shared<Unresolved>(*fresh, std::move(status).error());
+      analysed = fresh;
+    }
+    std::shared_ptr<const PreparedQuery> query = make(std::move(analysed), view, sampler, corrects);
     made_.fetch_add(1, std::memory_order_relaxed);
     if (query->effects().changes_users()) return query;  // there may be a password in it
     // EXPLAIN and PROFILE show the counts that a plan was made with.
     const bool shared = known.empty() && !corrects && view.database() != 0 && query->mode() == QueryMode::kNormal;
-    cache_.put(text, shared ? basis.shared() : basis, query, others);
+    cache_.put(source.text, shared ? basis.shared() : basis, query, others);
     return query;
   }
 
-  // The planner changes the syntax tree, so each planning begins with the text.
-  PlannedStatement plan_again(std::string_view text, const graph::GraphView& view, const ProcedureRegistry& registry,
-                              DataKnowledge knowledge, bool corrects = false) const {
+  // Returns an error that a missing stored routine may have caused, and throws all others. The catalog's version is
+  // part of the basis, so a new definition replaces the trees and plans that call it.
+  Status analyse(const StatementSource& source, const graph::GraphView& view, const FilterSampler* sampler,
+                 AnalysedStatement* out) const {
+    const int64_t heap_before = env::thread_heap_bytes();
+    out->text = source.text;
+    out->source = {out->text, source.entity_parameters, source.part};
+    out->basis = basis_of(source, view);
+    const bool calls_stored = may_call_stored_routine(*procedures_, source.text);
+    out->registry = calls_stored ? with_stored_routines(*procedures_, view.catalog_data(), source.text) : procedures_;
+    Statement& statement = out->statement;
+    if (source.part == nullptr) {
+      statement = parse(out->text, &out->arena, &out->shape, out->basis.language);
+    } else {
+      statement = copy_tree(source.part->statement, &out->arena);
+      out->shape = source.part->shape;
+      if (statement.language == LanguageVersion::kCypher5 && !statement.only_cypher5)
+        statement.language = out->basis.language;
+    }
+    std::vector<UsedDatabase> written = statement.used_databases;
+    try {
+      out->analysis = analyze(&statement, &out->arena, *out->registry, own_graph_of(view, sampler));
+    } catch (QueryError& error) {
+      if (!calls_stored || (error.code != ErrorCode::kSyntax && error.code != ErrorCode::kProcedureNotFound)) throw;
+      statement.used_databases = std::move(written);
+      return with_picture(std::move(error), statement.text).error();
+    }
+    out->bytes = heap_bytes_since(heap_before);
+    return {};
+  }
+
+  PlannedStatement plan(const AnalysedStatement& analysed, const graph::GraphView& view, DataKnowledge knowledge,
+                        bool corrects = false) const {
     knowledge.refuted = corrects;
     PlannerOptions options = options_;
+    options.entity_parameters |= analysed.source.entity_parameters;
     if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
-    auto arena = std::make_shared<Arena>();
-    Statement statement = parse(text, arena.get(), nullptr, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, knowledge.sampler));
-    return plan_statement(statement, std::move(analysis), arena, registry, view, options, knowledge);
+    return plan_statement(analysed.statement, analysed.analysis, *analysed.registry, view, options, knowledge);
   }
 
-  // The catalog's version is part of a cached plan's basis, so a new definition replaces the plans that call it.
-  std::shared_ptr<const PreparedQuery> make(std::string_view text, const graph::GraphView& view, FilterSampler* sampler,
-                                            bool corrects) const {
-    if (!may_call_stored_routine(*procedures_, text)) return plan_with(*procedures_, text, view, sampler, corrects);
+  std::shared_ptr<Prepared> make(std::shared_ptr<const AnalysedStatement> analysed, const graph::GraphView& view,
+                                 FilterSampler* sampler, bool corrects) const {
     const int64_t heap_before = env::thread_heap_bytes();
-    const auto registry = with_stored_routines(*procedures_, view.catalog_data(), text);
-    try {
-      const std::shared_ptr<Prepared> prepared = plan_with(*registry, text, view, sampler, corrects, heap_before);
-      prepared->registry = registry;
-      return prepared;
-    } catch (QueryError& error) {
-      if (error.code != ErrorCode::kSyntax && error.code != ErrorCode::kProcedureNotFound) throw;
-      return make_placeholder(text, view, with_picture(std::move(error), text));
-    }
-  }
-
-  // A stored routine may be missing only from this view, because a server plans before it follows USE or waits for the
-  // client's bookmarks. The placeholder is a read that takes the server through those steps, and fails if it is run.
-  std::shared_ptr<const PreparedQuery> make_placeholder(std::string_view text, const graph::GraphView& view,
-                                                        const QueryError& error) const {
-    Arena arena;
-    Statement statement;
-    std::string shape;
-    statement.used_databases = parse(text, &arena, &shape, default_language(view)).used_databases;
-    auto placeholder = std::make_shared<Prepared>(text, plan_again("RETURN 0", view, *procedures_, {}), nullptr,
-                                                  std::vector<Notification>(), statement, Analysis(), false, 0, shape);
-    placeholder->deferred_error = error.error();
-    return placeholder;
-  }
-
-  std::shared_ptr<Prepared> plan_with(const ProcedureRegistry& registry, std::string_view text,
-                                      const graph::GraphView& view, FilterSampler* sampler, bool corrects,
-                                      int64_t heap_before = env::thread_heap_bytes()) const {
-    auto arena = std::make_shared<Arena>();
-    std::string shape;
-    Statement statement = parse(text, arena.get(), &shape, default_language(view));
-    Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, sampler));
-    std::vector<Notification> notifications =
-        notifications_of(statement, analysis.slots, view.planning_catalog(), text, registry.dialect());
-    PlannedStatement planned =
-        plan_statement(statement, analysis, arena, registry, view, options_, {.hub_probe = sampler});
+    const Analysis& analysis = analysed->analysis;
+    std::vector<Notification> notifications = notifications_of(
+        analysed->statement, analysis.slots, view.planning_catalog(), analysed->statement.text, procedures_->dialect());
+    PlannedStatement planned = plan(*analysed, view, {.hub_probe = sampler});
     std::shared_ptr<const Plan> unproved;
     if (corrects || is_worth_sampling(planned, options_)) {
       const DataKnowledge knowledge{.sampler = sampler, .fixed_graph = !analysis.effects.writes()};
       unproved = planned.plan;
-      planned = plan_with_samples([&] { return plan_again(text, view, registry, knowledge, corrects); }, sampler);
+      planned = plan_with_samples([&] { return plan(*analysed, view, knowledge, corrects); }, sampler);
       planned.corrected = corrects;
       if (planned.proofs_used.empty()) unproved = nullptr;
     }
     notifications.insert(notifications.end(), planned.notifications.begin(), planned.notifications.end());
-    const auto bytes = static_cast<uint64_t>(std::max<int64_t>(env::thread_heap_bytes() - heap_before, 0));
-    std::string changed_inside = std::move(analysis.changed_inside);
+    const bool can_be_cached = analysed->text.size() <= PlanCache::kMaxTextBytes;
     auto prepared =
-        std::make_shared<Prepared>(text, std::move(planned), std::move(unproved), std::move(notifications), statement,
-                                   std::move(analysis), view.access() != nullptr, bytes, std::move(shape));
-    prepared->changed_inside = std::move(changed_inside);
-    if (text.size() <= PlanCache::kMaxTextBytes) prepared->work_limit = work_limit_of(prepared->planned(), options_);
+        std::make_shared<Prepared>(std::move(analysed), std::move(planned), std::move(unproved),
+                                   std::move(notifications), view.access() != nullptr, heap_bytes_since(heap_before));
+    if (can_be_cached) prepared->work_limit = work_limit_of(prepared->planned(), options_);
     return prepared;
   }
 
   std::shared_ptr<const ProcedureRegistry> procedures_;
   PlannerOptions options_;
   PlanCache cache_;
-  // Plans the nested writes that get entities as parameters: they may need more barriers. Null: this is that engine.
-  std::unique_ptr<Engine> for_entities_;
   const std::shared_ptr<const graph::ReadAccess> sees_nothing_ = graph::ReadAccess::of({});
   std::atomic<uint64_t> cached_{0}, made_{0};
 };
@@ -572,7 +623,5 @@ std::unique_ptr<QueryEngine> QueryEngine::create(std::shared_ptr<const Procedure
                                                  PlannerOptions options, MemoryPool* plans) {
   return std::make_unique<Engine>(std::move(procedures), options, plans);
 }
-
-bool only_frees_space(const PreparedQuery& query) { return static_cast<const Prepared&>(query).only_frees_space; }
 
 }  // namespace graft::cypher

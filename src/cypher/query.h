@@ -97,6 +97,9 @@ class PreparedQuery {
   virtual const std::vector<Notification>& notifications() const = 0;
   virtual PlanDescription plan() const = 0;  // with estimates
   virtual uint64_t memory_bytes() const { return 0; }
+  // Whether the whole statement is one command, or one call, that only drops stored data. Such a statement runs even
+  // while the audit log has no space.
+  virtual bool only_frees_space() const { return false; }
   // Whether several threads would share its work on this graph, and a second run would read the same and do nothing
   // else.
   virtual bool is_large_pure_read(const graph::GraphView& /*view*/) const { return false; }
@@ -115,10 +118,6 @@ class PreparedQuery {
 // The plan's operators from the top, each a map of operator, details and depth, without the statement's values.
 graph::Value plan_outline(const PreparedQuery& query);
 
-// Whether the whole statement is one command, or one call, that only drops stored data. Such a statement runs even
-// while the audit log has no space.
-bool only_frees_space(const PreparedQuery& query);
-
 // Holds the plan cache, the functions and the procedures. One per database process; thread-safe.
 class QueryEngine {
  public:
@@ -128,15 +127,16 @@ class QueryEngine {
   virtual ~QueryEngine() = default;
 
   // Parses, analyses and plans, or returns the cached plan for this text and catalog version. limits: null for none.
-  // The plan is right for any parameters, and is chosen for those in `limits`.
+  // The plan is right for any parameters, and is chosen for those in `limits`. entity_parameters: the parameters may
+  // hold nodes or relationships, so the plan may need more barriers.
   virtual std::variant<std::shared_ptr<const PreparedQuery>, QueryError> prepare(std::string_view text,
                                                                                  const graph::GraphView& view,
-                                                                                 Planning* limits = nullptr) = 0;
-  // The engine for statements whose parameters hold nodes or relationships. Their plans may need more barriers.
-  virtual QueryEngine& for_entity_parameters() { return *this; }
+                                                                                 Planning* limits = nullptr,
+                                                                                 bool entity_parameters = false) = 0;
 
   // The cached plan; takes next to no time. Null: there is none, or prepare() has to look at the data to choose one.
-  virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view) = 0;
+  virtual std::shared_ptr<const PreparedQuery> find_prepared(std::string_view text, const graph::GraphView& view,
+                                                             bool entity_parameters = false) = 0;
   // Whether the first words are those of a command that inspects the server or restrains its users, or the CALL of a
   // procedure about the server. Takes next to no time. It may only choose the thread on which a text is planned: what
   // the statement does is PreparedQuery::effects().

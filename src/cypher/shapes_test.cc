@@ -160,15 +160,14 @@ class Shapes : public testing::TestWithParam<const char*> {
   }
 
   void note_operators(const std::string& text) {
-    const auto arena = std::make_shared<Arena>();
+    Arena arena;
     const auto registry = with_stored_routines(*database_.procedures(), database_.view().catalog_data());
     const ProcedureRegistry& procedures = *registry;
     try {
-      Statement statement = parse(text, arena.get());
-      Analysis analysis = analyze(&statement, arena.get(), procedures);
+      Statement statement = parse(text, &arena);
+      const Analysis analysis = analyze(&statement, &arena, procedures);
       const DataKnowledge knowledge{.fixed_graph = text.starts_with("/* reads */")};
-      const auto planned =
-          plan_statement(statement, std::move(analysis), arena, procedures, database_.view(), {}, knowledge);
+      const auto planned = plan_statement(statement, analysis, procedures, database_.view(), {}, knowledge);
       for (std::vector<const PlanNode*> open{planned.plan->root}; !open.empty();) {
         const PlanNode* const node = open.back();
         open.pop_back();

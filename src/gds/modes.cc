@@ -258,6 +258,8 @@ RowSource with_paths(const ProcedureCall& call, const ProcedureInfo& procedure, 
     const Value type = Value::string(costed ? "PATH_" + graph::to_text((*row)[kPathIndex]) : "NEXT");
     graph::Path path;
     for (const Value& id : ids.items()) path.nodes.push_back(static_cast<graph::NodeId>(id.as_integer()));
+    if (std::ranges::any_of(path.nodes, [](graph::NodeId id) { return graph::is_foreign(id); }))
+      made_entities_of(query).has_foreign_ids = true;
     for (size_t i = 1; i < path.nodes.size(); ++i) {
       Value properties;
       if (costed) {

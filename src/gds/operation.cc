@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/other_members.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher::gds {
 namespace {
@@ -255,7 +256,7 @@ Value with_ids_for_nodes(const Value& value) {
   if (value.depth() > kDeepest) refuse("An argument is nested too deeply.");
   if (value.type() == ValueType::kRelationship || value.type() == ValueType::kPath)
     refuse(fmt::format("An argument cannot hold a {}.", graph::type_name(value.type())));
-  if (value.type() == ValueType::kNode) return count_value(value.as_node());
+  if (value.type() == ValueType::kNode) return count_value(graph::entity_id(value));
   if (value.type() == ValueType::kList) {
     graph::List items;
     for (const Value& item : value.items()) items.push_back(with_ids_for_nodes(item));

@@ -9,7 +9,7 @@ namespace {
 
 uint64_t projected_id(const Value& node) {
   if (node.type() == ValueType::kNode) {
-    require_own(node.as_node());
+    require_own(graph::entity_id(node));
     return node.as_node();
   }
   if (node.type() != ValueType::kInteger || node.as_integer() < 0)

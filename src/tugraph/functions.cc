@@ -22,8 +22,8 @@ using graph::ValueType;
 // ---- Entities
 
 Value labels_or_type_of(QueryContext& context, Arguments args) {
-  if (args[0].type() == ValueType::kNode) return label_names(context, args[0].as_node());
-  return Value::list({relationship_type_name(context, args[0].as_relationship())});
+  if (args[0].type() == ValueType::kNode) return label_names(context, graph::entity_id(args[0]));
+  return Value::list({relationship_type_name(context, graph::entity_id(args[0]))});
 }
 
 // Returns a node's alphabetically first label, which is the same in every copy of the graph.
@@ -34,19 +34,18 @@ Value sole_label(QueryContext& context, Arguments args) {
 }
 
 Value uid_of(QueryContext& context, Arguments args) {
-  return Value::string(relationship_uid(context, args[0].as_relationship()));
+  return Value::string(relationship_uid(context, graph::entity_id(args[0])));
 }
 
 template <graph::NodeId graph::RelationshipRecord::* end>
 Value id_of_end(QueryContext& context, Arguments args) {
-  return Value::integer(static_cast<int64_t>(relationship_record(context, args[0].as_relationship()).*end));
+  return Value::integer(static_cast<int64_t>(relationship_record(context, graph::entity_id(args[0])).*end));
 }
 
 // Lets id(startNode(r)) mean the same in both dialects.
 Value id_or_number(QueryContext&, Arguments args) {
   if (args[0].type() == ValueType::kInteger) return args[0];
-  const bool node = args[0].type() == ValueType::kNode;
-  return Value::integer(static_cast<int64_t>(graph::untagged(node ? args[0].as_node() : args[0].as_relationship())));
+  return Value::integer(static_cast<int64_t>(graph::untagged(graph::entity_id(args[0]))));
 }
 
 // ---- Strings

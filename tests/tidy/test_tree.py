@@ -86,6 +86,7 @@ ROOMS = {
         "executor",
         "executor/multiway",
         "executor/commands",
+        "parts",
         ".",
     ],
     "apoc": ["functions", "procedures", "utilities", "graphs", "files", "stored", "."],

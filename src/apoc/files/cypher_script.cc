@@ -70,12 +70,12 @@ class ScriptWriter {
     if (whole_schema)
       for (const auto& names : {catalog.labels(), catalog.types()}) tokens_.insert(names.begin(), names.end());
     for (const Value& node : part_.nodes()) {
-      if (!view_.node_exists(node.as_node())) continue;
+      if (!view_.node_exists(graph::entity_id(node))) continue;
       for (const graph::LabelId label : view_.labels(node.as_node())) tokens_.insert(catalog.label_name(label));
       if (unique_pattern(node.as_node()).empty()) ++marked_nodes_;
     }
     for (const Value& relationship : part_.relationships()) {
-      const graph::TypeId type = view_.relationship(relationship.as_relationship()).type;
+      const graph::TypeId type = view_.relationship(graph::entity_id(relationship)).type;
       if (type != graph::kNoToken) tokens_.insert(catalog.type_name(type));
     }
   }
@@ -110,7 +110,7 @@ class ScriptWriter {
   void write_nodes() {
     if (!style_.has_nodes) return;
     for (const Value& node : part_.nodes()) {
-      const graph::NodeId id = node.as_node();
+      const graph::NodeId id = graph::entity_id(node);
       if (!view_.node_exists(id)) continue;
       const std::string entries = counted_entries(node);
       std::string labels;
@@ -128,7 +128,7 @@ class ScriptWriter {
 
   void write_relationships() {
     for (const Value& relationship : part_.relationships()) {
-      const graph::RelationshipRecord r = view_.relationship(relationship.as_relationship());
+      const graph::RelationshipRecord r = view_.relationship(graph::entity_id(relationship));
       if (r.type == graph::kNoToken) continue;
       statement(
           fmt::format("MATCH (n1{}), (n2{}) {}", pattern(r.start), pattern(r.end), link_clauses(relationship, r)));

@@ -20,7 +20,7 @@ Value entity_fields(QueryContext& context, const Value& entity) {
   const List names = sorted_labels_or_type(context, entity);
   if (entity.type() == ValueType::kNode)
     return make_map({{"id", id}, {"labels", Value::list(names)}, {"properties", properties}});
-  const graph::RelationshipRecord r = relationship_record(context, entity.as_relationship());
+  const graph::RelationshipRecord r = relationship_record(context, graph::entity_id(entity));
   return make_map({{"id", id},
                    {"type", names[0]},
                    {"start", count_value(r.start)},

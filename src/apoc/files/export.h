@@ -11,6 +11,7 @@
 #include "apoc/files/export_file.h"
 #include "apoc/files/exported_graph.h"
 #include "cypher/runtime/nested_statement.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher::apoc {
 
@@ -55,9 +56,7 @@ class Export {
 std::string field_text(QueryContext& context, const Value& value);
 // Joins the labels of a node. For a relationship, returns its type.
 std::string joined_labels(QueryContext& context, const Value& entity, std::string_view separator);
-inline int64_t signed_id(const Value& entity) {
-  return static_cast<int64_t>(entity.type() == ValueType::kNode ? entity.as_node() : entity.as_relationship());
-}
+inline int64_t signed_id(const Value& entity) { return static_cast<int64_t>(graph::entity_id(entity)); }
 std::string exported_type(const Value& value);
 // The properties of the entities with their types, such as long or date[]. A property of several types is a string.
 std::map<std::string, std::string> property_types(QueryContext& context, const EntitySequence& entities);

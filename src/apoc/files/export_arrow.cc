@@ -160,7 +160,7 @@ class ArrowExport {
     if (row.type() == ValueType::kNode) {
       cells.emplace_back("labels", Value::list(names));
     } else {
-      const graph::RelationshipRecord r = relationship_record(context_, row.as_relationship());
+      const graph::RelationshipRecord r = relationship_record(context_, graph::entity_id(row));
       cells.emplace_back("<source.id>", Value::integer(signed_id(Value::node(r.start))));
       cells.emplace_back("<target.id>", Value::integer(signed_id(Value::node(r.end))));
       cells.emplace_back("<type>", names[0]);

@@ -158,7 +158,7 @@ class CsvExport {
   }
   void identity(const Value& entity) {
     if (entity.type() == ValueType::kNode) return field(std::to_string(signed_id(entity)));
-    const graph::RelationshipRecord r = relationship_record(context_, entity.as_relationship());
+    const graph::RelationshipRecord r = relationship_record(context_, graph::entity_id(entity));
     for (const graph::NodeId end : {r.start, r.end}) identity(Value::node(end));
     field(joined_labels(context_, entity, ""));
   }

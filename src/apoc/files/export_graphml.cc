@@ -115,7 +115,7 @@ class GraphmlExport {
   }
 
   void edge(const Value& entity) {
-    const graph::RelationshipRecord r = relationship_record(context_, entity.as_relationship());
+    const graph::RelationshipRecord r = relationship_record(context_, graph::entity_id(entity));
     const std::string type = joined_labels(context_, entity, "");
     out_.write(fmt::format(R"(<edge id="e{}")", signed_id(entity)));
     end_node("source", Value::node(r.start));

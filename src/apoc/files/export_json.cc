@@ -91,7 +91,7 @@ class JsonExport {
       }
     }
     if (!node) {
-      const graph::RelationshipRecord r = relationship_record(out_.context, entity.as_relationship());
+      const graph::RelationshipRecord r = relationship_record(out_.context, graph::entity_id(entity));
       fields.emplace_back("start", described(Value::node(r.start), {}));
       fields.emplace_back("end", described(Value::node(r.end), {}));
     }

@@ -23,7 +23,7 @@ void EntitySequence::add(const Value& entity) {
   const bool is_node = entity.type() == ValueType::kNode;
   GRAFT_CHECK(empty() || holds_nodes_ == is_node);
   holds_nodes_ = is_node;
-  const uint64_t id = is_node ? entity.as_node() : entity.as_relationship();
+  const uint64_t id = graph::entity_id(entity);
   const Word word{id - id % 64, uint64_t{1} << id % 64};
   if (!empty() && words_.back().first_id == word.first_id && words_.back().bits < word.bits)
     words_.back().bits |= word.bits;
@@ -52,7 +52,7 @@ void ExportedGraph::add(const Value& value) {
     return;
   }
   const bool is_node = value.type() == ValueType::kNode;
-  const uint64_t id = is_node ? value.as_node() : value.as_relationship();
+  const uint64_t id = graph::entity_id(value);
   graph::IdSet& seen = is_node ? seen_nodes_ : seen_relationships_;
   if (seen.contains(id)) return;
   seen.insert(id);
@@ -80,7 +80,7 @@ void ExportedGraph::add_database() {
 void ExportedGraph::add_end_nodes() {
   if (is_database_) return;
   for (const Value& relationship : relationships_) {
-    const graph::RelationshipRecord record = relationship_record(context_, relationship.as_relationship());
+    const graph::RelationshipRecord record = relationship_record(context_, graph::entity_id(relationship));
     for (const graph::NodeId node : {record.start, record.end})
       if (node != graph::kNoId) add(Value::node(node));
   }

@@ -25,7 +25,7 @@ Value any_property(QueryContext& context, Arguments args) {
 Value any_is_deleted(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value::boolean(true);
   const bool node = args[0].type() == ValueType::kNode;
-  const uint64_t id = node ? args[0].as_node() : args[0].as_relationship();
+  const uint64_t id = graph::entity_id(args[0]);
   return Value::boolean(find_made(context, id) == nullptr &&
                         !(node ? context.view().node_exists(id) : context.view().relationship_exists(id)));
 }
@@ -39,13 +39,14 @@ Value virtual_relationship_function(QueryContext& context, Arguments args) {
 }
 
 Value virtual_from_node(QueryContext& context, Arguments args) {
-  return make_virtual_node(context, label_names(context, args[0].as_node()), any_chosen_properties(context, args));
+  return make_virtual_node(context, label_names(context, graph::entity_id(args[0])),
+                           any_chosen_properties(context, args));
 }
 
 Value label_exists(QueryContext& context, Arguments args) {
   List names;
-  if (args[0].type() == ValueType::kNode) names = label_names(context, args[0].as_node()).as_list();
-  if (args[0].type() == ValueType::kRelationship) names = {relationship_type_name(context, args[0].as_relationship())};
+  if (args[0].type() == ValueType::kNode) names = label_names(context, graph::entity_id(args[0])).as_list();
+  if (args[0].type() == ValueType::kRelationship) names = {relationship_type_name(context, graph::entity_id(args[0]))};
   return Value::boolean(std::ranges::any_of(names, [&](const Value& name) { return identical(name, args[1]); }));
 }
 
@@ -69,11 +70,11 @@ void extend(QueryContext& context, graph::RelationshipId id, graph::Path* path) 
 
 Value path_create(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return {};
-  graph::Path path{{args[0].as_node()}, {}};
+  graph::Path path{{graph::entity_id(args[0])}, {}};
   for (const Value& item : items_at(args, 1)) {
     if (item.is_null()) break;
     if (item.type() != ValueType::kRelationship) throw_type("Relationship", item);
-    extend(context, item.as_relationship(), &path);
+    extend(context, graph::entity_id(item), &path);
   }
   return Value::path(std::move(path));
 }

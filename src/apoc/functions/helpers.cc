@@ -40,7 +40,7 @@ void add_functions(FunctionTable& table, std::string_view category, std::initial
 Value any_properties(QueryContext& context, const Value& thing) {
   const bool node = thing.type() == ValueType::kNode;
   if (!node && thing.type() != ValueType::kRelationship) return thing.type() == ValueType::kMap ? thing : Value();
-  const uint64_t id = node ? thing.as_node() : thing.as_relationship();
+  const uint64_t id = graph::entity_id(thing);
   if (const graph::MadeEntity* made = find_made(context, id)) return made->properties;
   return properties_of(context, thing);
 }
@@ -73,8 +73,8 @@ bool lists_text(const Value& texts, std::string_view text) {
 
 List sorted_labels_or_type(QueryContext& context, const Value& entity) {
   if (entity.type() != ValueType::kNode)
-    return {Value::string(string_argument(relationship_type_name(context, entity.as_relationship())))};
-  List labels = label_names(context, entity.as_node()).as_list();
+    return {Value::string(string_argument(relationship_type_name(context, graph::entity_id(entity))))};
+  List labels = label_names(context, graph::entity_id(entity)).as_list();
   std::ranges::sort(labels, {}, &Value::as_string);
   return labels;
 }
@@ -168,7 +168,8 @@ std::string java_text(QueryContext& context, const Value& value) {
       case ValueType::kString:
       case ValueType::kList:
       case ValueType::kMap: return v;
-      case ValueType::kNode: return Value::string("Node[" + std::to_string(static_cast<int64_t>(v.as_node())) + "]");
+      case ValueType::kNode:
+        return Value::string("Node[" + std::to_string(static_cast<int64_t>(graph::entity_id(v))) + "]");
       case ValueType::kLocalTime: return with_java_fraction(graph::iso_text(v.as_local_time()));
       case ValueType::kTime: return with_java_fraction(graph::iso_text(v.as_time()));
       case ValueType::kLocalDateTime: return with_java_fraction(graph::iso_text(v.as_local_date_time()));

@@ -171,8 +171,8 @@ class JsonOfValue {
       case ValueType::kBytes: return open(bytes_as_list(context_, value));
       case ValueType::kList:
       case ValueType::kMap: return open(value);
-      case ValueType::kNode: return open(node(value.as_node()));
-      case ValueType::kRelationship: return open(relationship(value.as_relationship()));
+      case ValueType::kNode: return open(node(graph::entity_id(value)));
+      case ValueType::kRelationship: return open(relationship(graph::entity_id(value)));
       case ValueType::kPath: return open(path_elements(value.as_path()));
       case ValueType::kPoint: return open(point(value.as_point()));
       case ValueType::kVector: return open(Value::list(value.as_vector().coordinates()));

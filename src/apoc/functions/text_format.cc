@@ -194,7 +194,7 @@ class CypherText {
   std::string properties(const Value& entity) { return write(properties_of(context_, entity)); }
 
   std::string node(const Value& v, const std::string& variable_name) {
-    List labels = label_names(context_, v.as_node()).as_list();
+    List labels = label_names(context_, graph::entity_id(v)).as_list();
     std::ranges::sort(labels, {}, &Value::as_string);
     std::string out = "(" + variable_name;
     for (const Value& label : labels) out += ":" + graph::cypher_name(label.as_string());
@@ -202,11 +202,11 @@ class CypherText {
   }
 
   std::string relationship(const Value& v) {
-    const graph::RelationshipRecord record = relationship_record(context_, v.as_relationship());
+    const graph::RelationshipRecord record = relationship_record(context_, graph::entity_id(v));
     const auto end = [&](graph::NodeId id, std::string_view option) {
       return variable(option).empty() ? node(Value::node(id), "") : "(" + variable(option) + ")";
     };
-    const Value type = relationship_type_name(context_, v.as_relationship());
+    const Value type = relationship_type_name(context_, graph::entity_id(v));
     return end(record.start, "start") + "-[" + variable("relationship") + ":" +
            graph::cypher_name(string_argument(type)) + " " + properties(v) + "]->" + end(record.end, "end");
   }

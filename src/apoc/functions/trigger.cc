@@ -14,11 +14,11 @@ Value changed_nodes_by_label(QueryContext& context, Arguments args) {
   List found;
   std::set<graph::NodeId> seen;
   const auto add = [&](const Value& node) {
-    if (node.type() == ValueType::kNode && seen.insert(node.as_node()).second) push(context, node, &found);
+    if (node.type() == ValueType::kNode && seen.insert(graph::entity_id(node)).second) push(context, node, &found);
   };
   const auto add_if_labelled = [&](const Value& node) {
     context.tick();
-    if (node.type() == ValueType::kNode && lists_text(label_names(context, node.as_node()), label)) add(node);
+    if (node.type() == ValueType::kNode && lists_text(label_names(context, graph::entity_id(node)), label)) add(node);
   };
   if (args[0].type() != ValueType::kMap) {
     for (const Value& node : one_or_many(args[0])) add_if_labelled(node);

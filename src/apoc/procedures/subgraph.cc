@@ -38,7 +38,7 @@ void Subgraph::add_database() {
 
 void Subgraph::add_end_nodes() {
   for (const Value& relationship : relationships_) {
-    const graph::RelationshipRecord record = relationship_record(context_, relationship.as_relationship());
+    const graph::RelationshipRecord record = relationship_record(context_, graph::entity_id(relationship));
     for (const graph::NodeId node : {record.start, record.end}) add(Value::node(node));
   }
 }

@@ -87,7 +87,7 @@ class Fingerprints {
       if (!take(rule(node ? "nodeDisallowMap" : "relDisallowMap"), &denied) && !allows && !eager) continue;
       *text += name.as_string();
       if (node) continue;
-      const graph::RelationshipRecord r = relationship_record(context_, entity.as_relationship());
+      const graph::RelationshipRecord r = relationship_record(context_, graph::entity_id(entity));
       *text += of(Value::node(r.start)) + of(Value::node(r.end));
     }
     if (!eager && allowed.empty() && denied.empty()) return;

@@ -4,6 +4,7 @@
 #include "cypher/executor/neighbour_lists.h"
 #include "cypher/executor/operator.h"
 #include "cypher/expression/evaluators.h"
+#include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/plan_slots.h"
@@ -148,7 +149,10 @@ class Degree final : public Evaluator {
   graph::NodeId node_of(const Frame& frame, uint32_t row) const {
     const Slot slot = reader_.edge.from;
     if (!local_) return frame.batch->column(slot).node(row);
-    return frame.locals[slot].type() == graph::ValueType::kNode ? frame.locals[slot].as_node() : graph::kNoId;
+    const Value& node = frame.locals[slot];
+    if (node.type() != graph::ValueType::kNode) return graph::kNoId;
+    require_own(graph::entity_id(node));
+    return node.as_node();
   }
   Value count(const Frame& frame, uint32_t row) const {
     return Value::integer(static_cast<int64_t>(reader_.degree(node_of(frame, row), enough_)));

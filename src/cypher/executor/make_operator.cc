@@ -48,6 +48,7 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kRowByRow: return make_row_by_row(executor, plan);
     case PlanOp::kLoadCsv: return make_load_csv(executor, plan);
     case PlanOp::kProcedureCall: return make_procedure_call(executor, plan);
+    case PlanOp::kUse: return make_use(executor, plan);
     case PlanOp::kProduceResults:
     case PlanOp::kEmptyResult: return make_results(executor, plan);
     case PlanOp::kProjectEndpoints: return make_project_endpoints(executor, plan);

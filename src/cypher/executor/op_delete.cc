@@ -47,8 +47,8 @@ class Delete final : public Operator {
   void gather(const Value& v) {
     switch (v.type()) {
       case ValueType::kNull: return;
-      case ValueType::kNode: return gather_node(v.as_node());
-      case ValueType::kRelationship: return relationships_.push_back(v.as_relationship());
+      case ValueType::kNode: return gather_node(graph::entity_id(v));
+      case ValueType::kRelationship: return relationships_.push_back(graph::entity_id(v));
       case ValueType::kPath:
         for (graph::RelationshipId id : v.as_path().relationships) relationships_.push_back(id);
         for (graph::NodeId id : v.as_path().nodes) gather_node(id);

@@ -7,6 +7,7 @@
 #include "cypher/executor/relationship_rows.h"
 #include "cypher/expression/data_error.h"
 #include "graph/value/element_id.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -64,7 +65,7 @@ class IdSeek final : public Operator {
   void look_up(const Value& v) {
     std::optional<uint64_t> id;
     if (seek_.entities) {
-      if (v.type() == ValueType::kNode) id = v.as_node();
+      if (v.type() == ValueType::kNode) id = graph::entity_id(v);
     } else if (seek_.element_id) {
       if (v.type() == ValueType::kString)
         id = graph::parse_element_id(context().view().database(), v.as_string(), !nodes_);

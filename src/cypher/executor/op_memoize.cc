@@ -6,6 +6,7 @@
 #include "cypher/expression/data_error.h"
 #include "cypher/expression/row_key.h"
 #include "cypher/runtime/spill_space.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -90,7 +91,7 @@ class Memoize final : public Operator {
 
   bool probe(Entry* entry) {
     const graph::Value node = argument().batch->column(memoize_.join_node).get(argument().row);
-    if (node.type() != graph::ValueType::kNode || node.as_node() > graph::kMaxEntityId) return false;
+    if (node.type() != graph::ValueType::kNode || graph::entity_id(node) > graph::kMaxEntityId) return false;
     if (!entry->complete) {
       if (entry->runs++ < memoize_.runs_before_join) return false;
       // The right side meets entities that the statement does not ask about, so its errors do not count.
@@ -102,7 +103,7 @@ class Memoize final : public Operator {
       return false;
     }
     const auto found = std::ranges::equal_range(by_node_.begin() + entry->begin, by_node_.begin() + entry->end,
-                                                node.as_node(), {}, &JoinedRow::first);
+                                                graph::entity_id(node), {}, &JoinedRow::first);
     next_ = static_cast<uint32_t>(found.begin() - by_node_.begin());
     end_ = static_cast<uint32_t>(found.end() - by_node_.begin());
     return true;

@@ -7,6 +7,7 @@
 #include "cypher/executor/path_levels.h"
 #include "cypher/paths/path_search.h"
 #include "cypher/plan/path_search.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -168,10 +169,10 @@ class PathSearchOperator final : public Operator {
     excluded.clear();
     for (Slot slot : plan_.unique_with) {
       const Value value = in_->column(slot).get(row);
-      if (value.type() == ValueType::kRelationship) excluded.push_back(value.as_relationship());
+      if (value.type() == ValueType::kRelationship) excluded.push_back(graph::entity_id(value));
       if (value.type() != ValueType::kList) continue;
       for (const Value& item : value.as_list()) {
-        if (item.type() == ValueType::kRelationship) excluded.push_back(item.as_relationship());
+        if (item.type() == ValueType::kRelationship) excluded.push_back(graph::entity_id(item));
       }
     }
     std::sort(excluded.begin(), excluded.end());

@@ -99,7 +99,7 @@ class ProcedureCallOperator final : public Operator {
     for (const Value& value : values) context().reads(value.heap_bytes());
     hit();
     entities_to_maps(&values);
-    if (call_.part == nullptr) refuse_foreign_arguments(context(), values, procedure.name);
+    refuse_foreign_arguments(context(), values, procedure.name);
     check_options(procedure, values);
     values = check_arguments(procedure, std::move(values));
     const auto batches = procedure.runs_batches ? make_procedure_batches(executor_, commits_) : nullptr;

@@ -37,6 +37,7 @@ OperatorPtr make_row_by_row(Executor& executor, const PlanNode& plan);
 OperatorPtr make_eager(Executor& executor, const PlanNode& plan);
 OperatorPtr make_load_csv(Executor& executor, const PlanNode& plan);
 OperatorPtr make_procedure_call(Executor& executor, const PlanNode& plan);
+OperatorPtr make_use(Executor& executor, const PlanNode& plan);
 OperatorPtr make_results(Executor& executor, const PlanNode& plan);
 OperatorPtr make_project_endpoints(Executor& executor, const PlanNode& plan);
 OperatorPtr make_create(Executor& executor, const PlanNode& plan);
@@ -52,5 +53,9 @@ OperatorPtr make_cartesian_product(Executor& executor, const PlanNode& plan);
 OperatorPtr make_hash_join(Executor& executor, const PlanNode& plan);
 OperatorPtr make_fallback(Executor& executor, const PlanNode& plan);
 OperatorPtr make_union(Executor& executor, const PlanNode& plan);
+
+// For EXPLAIN and PROFILE: appends the part's plan to the children of *description, with ids from *next_id on. The
+// counters are the sums over all runs that had the first run's plan. Returns the hits of the other runs.
+uint64_t describe_part(QueryContext& context, const GraphPart& part, int64_t* next_id, PlanDescription* description);
 
 }  // namespace graft::cypher

@@ -4,12 +4,12 @@
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/operators.h"
 #include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/plan/describe.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/plan_slots.h"
-#include "cypher/procedures/graph_part.h"
 #include "cypher/runtime/internal_error.h"
 #include "env/crash/running_statement.h"
 #include "env/fiber.h"
@@ -119,7 +119,7 @@ class PlanExecution final : public Execution {
         if (abandoned_work_ > 0)
           description->arguments.emplace_back("AbandonedDbHits", Value::integer(abandoned_work_));
       }
-      const GraphPart* const part = part_of(node);
+      const GraphPart* const part = node.op == PlanOp::kUse ? static_cast<const PlanGraphPart&>(node).part : nullptr;
       const uint64_t hidden_hits =
           part == nullptr ? 0 : describe_part(executor.context(), *part, &next_id, description);
       if (!executor.profiling()) return;

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "cypher/expression/batch.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 
@@ -16,10 +17,10 @@ inline bool is_walked(const Batch& batch, uint32_t row, std::span<const Slot> sl
       continue;
     }
     graph::Value v = column.get(row);
-    if (v.type() == graph::ValueType::kRelationship && v.as_relationship() == id) return true;
+    if (v.type() == graph::ValueType::kRelationship && graph::entity_id(v) == id) return true;
     if (v.type() != graph::ValueType::kList) continue;
     for (const graph::Value& item : v.as_list()) {
-      if (item.type() == graph::ValueType::kRelationship && item.as_relationship() == id) return true;
+      if (item.type() == graph::ValueType::kRelationship && graph::entity_id(item) == id) return true;
     }
   }
   return false;

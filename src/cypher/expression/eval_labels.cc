@@ -77,14 +77,14 @@ int LabelTest::node_holds(const Frame& frame, Node& test, graph::NodeId id) {
   switch (test.kind) {
     case LabelExprKind::kName: {
       graph::LabelId label = test.label.find(frame.context);
-      return label != graph::kNoToken && node_has_label(frame.context, id, label) ? 1 : 0;
+      return label != graph::kNoToken && view.has_label(id, label) ? 1 : 0;
     }
-    case LabelExprKind::kWildcard: return node_labels(frame.context, id).empty() ? 0 : 1;
+    case LabelExprKind::kWildcard: return view.labels(id).empty() ? 0 : 1;
     case LabelExprKind::kDynamicAll:
     case LabelExprKind::kDynamicAny:
       return dynamic_holds(test.kind, test.dynamic->eval(frame), [&](const std::string& name) {
         auto label = view.catalog().label(name);
-        return label.has_value() && node_has_label(frame.context, id, *label);
+        return label.has_value() && view.has_label(id, *label);
       });
     default:
       return combine(test.kind, test.children.size(),
@@ -108,7 +108,7 @@ int LabelTest::type_holds(const Frame& frame, Node& test, graph::TypeId type) {
   }
 }
 
-// Another graph has other tokens, so its entities are tested by name.
+// Entities that are not in the view are tested by name.
 int LabelTest::names_hold(const Frame& frame, Node& test, const graph::List& names) {
   const auto has = [&](const std::string& name) { return std::ranges::count(names, name, &Value::as_string) != 0; };
   switch (test.kind) {
@@ -123,16 +123,18 @@ int LabelTest::names_hold(const Frame& frame, Node& test, const graph::List& nam
 }
 
 int LabelTest::holds(const Frame& frame, const Value& entity) const {
-  if (graph::is_foreign(entity)) {
-    return entity.type() == ValueType::kNode
-               ? names_hold(frame, *root_, label_names(frame.context, entity.word()).as_list())
-               : names_hold(frame, *root_, {relationship_type_name(frame.context, entity.word())});
+  const bool is_node = entity.type() == ValueType::kNode;
+  const auto kind = is_node ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
+  const bool is_entity = is_node || entity.type() == ValueType::kRelationship;
+  if (is_entity && (graph::is_foreign(entity.word()) || frame.context.last_state_of(kind, entity.word()) != nullptr)) {
+    return is_node ? names_hold(frame, *root_, label_names(frame.context, entity.word()).as_list())
+                   : names_hold(frame, *root_, {relationship_type_name(frame.context, entity.word())});
   }
   switch (entity.type()) {
     case ValueType::kNull: return -1;
     case ValueType::kNode: return node_holds(frame, *root_, entity.as_node());
     case ValueType::kRelationship:
-      return type_holds(frame, *root_, stored_relationship(frame.context, entity.as_relationship()).type);
+      return type_holds(frame, *root_, frame.context.view().relationship(entity.as_relationship()).type);
     default: throw_type("Node or Relationship", entity);
   }
 }

@@ -22,12 +22,12 @@ class PathConstructor final : public Evaluator {
       Value v = child->eval(frame);
       switch (v.type()) {
         case ValueType::kNull: return {};
-        case ValueType::kNode: add_node(v.as_node(), &path); break;
-        case ValueType::kRelationship: walk(frame, v.as_relationship(), &path); break;
+        case ValueType::kNode: add_node(graph::entity_id(v), &path); break;
+        case ValueType::kRelationship: walk(frame, graph::entity_id(v), &path); break;
         case ValueType::kList:
           for (const Value& item : v.as_list()) {
             if (item.type() != ValueType::kRelationship) throw_type("Relationship", item);
-            walk(frame, item.as_relationship(), &path);
+            walk(frame, graph::entity_id(item), &path);
           }
           break;
         default: throw_type("Node, Relationship or List<Relationship>", v);
@@ -59,10 +59,10 @@ class UniqueRelationships final : public Evaluator {
     for (const EvaluatorPtr& child : children_) {
       Value v = child->eval(frame);
       if (v.type() == ValueType::kRelationship) {
-        seen_.push_back(v.as_relationship());
+        seen_.push_back(graph::entity_id(v));
       } else if (v.type() == ValueType::kList) {
         for (const Value& item : v.as_list()) {
-          if (item.type() == ValueType::kRelationship) seen_.push_back(item.as_relationship());
+          if (item.type() == ValueType::kRelationship) seen_.push_back(graph::entity_id(item));
         }
       }
     }

@@ -81,6 +81,9 @@ void collect_clause(const Clause* clause, Mentions* out) {
       for (const Expr* e : c.imports) collect_mentions(e, out);
       return collect_mentions(c.query, out);
     }
+    case ClauseKind::kPart:
+      for (const Expr* e : static_cast<const PartClause&>(*clause).arguments) collect_mentions(e, out);
+      return;
     case ClauseKind::kLoadCsv: return collect_mentions(static_cast<const LoadCsvClause&>(*clause).url, out);
     case ClauseKind::kShow:  // never inside an expression
     case ClauseKind::kUse:

@@ -1,13 +1,12 @@
 #include "cypher/functions/entities.h"
 
 #include <algorithm>
+#include <functional>
 
-#include "cypher/functions/foreign_entities.h"
-#include "cypher/functions/made_entities.h"
 #include "cypher/functions/spatial.h"
 #include "cypher/functions/temporal.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/history/deleted_entities.h"
+#include "graph/read/lost_pin.h"
 
 namespace graft::cypher {
 
@@ -22,30 +21,22 @@ namespace {
               std::string(what) + " with id " + std::to_string(id) + " has been deleted in this transaction");
 }
 
-Value to_map(const graph::GraphView& view, const graph::PropertyList& properties) {
-  Map map;
-  map.reserve(properties.size());
-  for (const auto& [key, value] : properties) map.emplace_back(view.catalog().property_key_name(key), value);
-  std::sort(map.begin(), map.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-  return Value::map(std::move(map));
+// Returns reader(entity). The pages of a foreign graph read as absent once its pin is lost, so that is an error.
+template <class Reader>
+auto read_resolved(QueryContext& context, const Value& subject, const Reader& reader) {
+  const graph::ResolvedEntity entity = resolve(context, subject);
+  auto result = std::invoke(reader, entity);
+  const graph::ForeignGraph* foreign = entity.foreign_graph();
+  if (foreign != nullptr && foreign->view->pin_cancelled()) throw_error(graph::lost_pin(*foreign->view));
+  return result;
 }
 
-Value stored_map(const graph::GraphView& view, graph::EntityKind entity, uint64_t id) {
-  return to_map(view, entity == graph::EntityKind::kNode ? view.node_properties(id) : view.relationship_properties(id));
+Value named_property(QueryContext& context, const Value& subject, std::string_view key) {
+  return read_resolved(context, subject, [&](const graph::ResolvedEntity& entity) { return entity.property(key); });
 }
 
-Value names_of(const graph::GraphView& view, const std::vector<graph::LabelId>& labels) {
-  graph::List names;
-  for (const graph::LabelId label : labels) names.push_back(Value::string(view.catalog().label_name(label)));
-  return Value::list(std::move(names));
-}
-
-Value foreign_property(const ForeignEntity& entity, ValueType type, std::string_view name) {
-  return entity.read([&](const graph::GraphView& view, uint64_t id) {
-    const std::optional<graph::PropertyKeyId> key = view.catalog().property_key(name);
-    if (!key) return Value();
-    return type == ValueType::kNode ? view.node_property(id, *key) : view.relationship_property(id, *key);
-  });
+graph::EntityKind entity_kind_of(const Value& entity) {
+  return entity.type() == ValueType::kNode ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
 }
 
 Value list_element(const Value& list, const Value& index) {
@@ -55,27 +46,35 @@ Value list_element(const Value& list, const Value& index) {
   return i < 0 || i >= size ? Value() : list.list_item(static_cast<size_t>(i));
 }
 
-Value read_property(QueryContext& context, graph::EntityKind entity, uint64_t id, graph::PropertyKeyId key) {
+Value read_property(QueryContext& context, const Value& subject, graph::PropertyKeyId key) {
   if (key == graph::kNoToken) return {};
-  const graph::DeletedEntity* deleted = context.last_state_of(entity, id);
-  if (deleted == nullptr) return context.property_cache().read(entity, id, key);
-  const Value* value = graph::find_property(deleted->properties, key);
-  return value == nullptr ? Value() : *value;
+  const graph::EntityKind kind = entity_kind_of(subject);
+  if (context.last_state_of(kind, subject.word()) == nullptr)
+    return context.property_cache().read(kind, subject.word(), key);
+  return named_property(context, subject, context.view().catalog().property_key_name(key));
 }
 
-Value property_map(QueryContext& context, graph::EntityKind entity, uint64_t id) {
-  if (const graph::DeletedEntity* deleted = context.last_state_of(entity, id))
-    return to_map(context.view(), deleted->properties);
-  if (const auto foreign = find_foreign(context, id))
-    return foreign->read([&](const graph::GraphView& view, uint64_t own) { return stored_map(view, entity, own); });
-  Value map = context.property_cache().find_map(entity, id);
-  if (!map.is_null()) return map;
-  map = stored_map(context.view(), entity, id);
-  context.property_cache().keep_map(entity, id, map);
-  return map;
+Value property_map(QueryContext& context, const Value& subject) {
+  return read_resolved(context, subject, [&](const graph::ResolvedEntity& entity) {
+    if (entity.is_virtual()) return Value::map({});  // see made_entities.h
+    const graph::EntityKind kind = entity_kind_of(subject);
+    Value map = entity.is_stored() ? context.property_cache().find_map(kind, subject.word()) : Value();
+    if (!map.is_null()) return map;
+    Map entries = entity.properties();
+    std::ranges::sort(entries, {}, &Map::value_type::first);
+    map = Value::map(std::move(entries));
+    if (entity.is_stored()) context.property_cache().keep_map(kind, subject.word(), map);
+    return map;
+  });
 }
 
 }  // namespace
+
+graph::ResolvedEntity resolve(QueryContext& context, const Value& entity) {
+  const graph::EntityKind kind = entity_kind_of(entity);
+  const uint64_t id = graph::entity_id(entity);
+  return {&context.view(), context.made_entities().get(), kind, id, context.last_state_of(kind, id)};
+}
 
 uint32_t LateToken::look_up(const QueryContext& context) {
   const graph::Catalog& catalog = context.view().catalog();
@@ -113,69 +112,40 @@ void require_relationship(const QueryContext& context, graph::RelationshipId id)
 
 Value node_property(QueryContext& context, graph::NodeId id, graph::PropertyKeyId key) {
   require_node(context, id);
-  return read_property(context, graph::EntityKind::kNode, id, key);
+  return read_property(context, Value::node(id), key);
 }
 
 Value relationship_property(QueryContext& context, graph::RelationshipId id, graph::PropertyKeyId key) {
   require_relationship(context, id);
-  return read_property(context, graph::EntityKind::kRelationship, id, key);
+  return read_property(context, Value::relationship(id), key);
 }
 
 Value node_properties(QueryContext& context, graph::NodeId id) {
   if (context.is_deleted_node(id)) return Value::map({});
-  return property_map(context, graph::EntityKind::kNode, id);
+  return property_map(context, Value::node(id));
 }
 
 Value relationship_properties(QueryContext& context, graph::RelationshipId id) {
   if (context.is_deleted_relationship(id)) return Value::map({});
-  return property_map(context, graph::EntityKind::kRelationship, id);
-}
-
-std::vector<graph::LabelId> node_labels(const QueryContext& context, graph::NodeId id) {
-  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kNode, id);
-  return deleted != nullptr ? deleted->labels : context.view().labels(id);
-}
-
-bool node_has_label(const QueryContext& context, graph::NodeId id, graph::LabelId label) {
-  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kNode, id);
-  return deleted != nullptr ? std::ranges::count(deleted->labels, label) != 0 : context.view().has_label(id, label);
-}
-
-graph::RelationshipRecord stored_relationship(const QueryContext& context, graph::RelationshipId id) {
-  const graph::DeletedEntity* deleted = context.last_state_of(graph::EntityKind::kRelationship, id);
-  return deleted != nullptr ? deleted->relationship : context.view().relationship(id);
+  return property_map(context, Value::relationship(id));
 }
 
 Value label_names(QueryContext& context, graph::NodeId id) {
-  if (const graph::MadeEntity* made = find_made(context, id)) return made->labels;
-  if (const auto foreign = find_foreign(context, id))
-    return foreign->read([](const graph::GraphView& view, uint64_t own) { return names_of(view, view.labels(own)); });
   require_node(context, id);
-  return names_of(context.view(), node_labels(context, id));
+  return read_resolved(context, Value::node(id), &graph::ResolvedEntity::labels);
 }
 
 Value relationship_type_name(QueryContext& context, graph::RelationshipId id) {
-  if (const graph::MadeEntity* made = find_made(context, id)) return made->type;
-  if (const auto foreign = find_foreign(context, id)) {
-    return foreign->read([](const graph::GraphView& view, uint64_t own) {
-      return Value::string(view.catalog().type_name(view.relationship(own).type));
-    });
+  if (const graph::TypeId type = context.deleted_relationship_type(id); type != graph::kNoToken) {
+    const std::string& name = context.view().catalog().type_name(type);
+    return name.empty() ? Value() : Value::string(name);
   }
-  graph::TypeId type = context.deleted_relationship_type(id);
-  if (type == graph::kNoToken) type = stored_relationship(context, id).type;
-  const std::string& name = context.view().catalog().type_name(type);
-  return name.empty() ? Value() : Value::string(name);
+  return read_resolved(context, Value::relationship(id), &graph::ResolvedEntity::type);
 }
 
 graph::RelationshipRecord relationship_record(QueryContext& context, graph::RelationshipId id) {
-  if (const graph::MadeEntity* made = find_made(context, id)) return {graph::kNoToken, made->start, made->end};
-  if (const auto foreign = find_foreign(context, id)) {
-    const auto record =
-        foreign->read([](const graph::GraphView& view, uint64_t own) { return view.relationship(own); });
-    return {graph::kNoToken, record.start | foreign->graph.tag, record.end | foreign->graph.tag};
-  }
   require_relationship(context, id);
-  return stored_relationship(context, id);
+  return read_resolved(context, Value::relationship(id), &graph::ResolvedEntity::record);
 }
 
 Value path_elements(const graph::Path& path) {
@@ -189,7 +159,7 @@ Value path_elements(const graph::Path& path) {
 }
 
 Value property_of(QueryContext& context, const Value& subject, std::string_view key) {
-  if (const auto foreign = find_foreign(context, subject)) return foreign_property(*foreign, subject.type(), key);
+  if (graph::is_foreign(subject)) return named_property(context, subject, key);
   switch (subject.type()) {
     case ValueType::kNull: return {};
     case ValueType::kMap: {
@@ -242,8 +212,8 @@ Value properties_of(QueryContext& context, const Value& subject) {
   switch (subject.type()) {
     case ValueType::kNull:
     case ValueType::kMap: return subject;
-    case ValueType::kNode: return node_properties(context, subject.as_node());
-    case ValueType::kRelationship: return relationship_properties(context, subject.as_relationship());
+    case ValueType::kNode: return node_properties(context, subject.word());
+    case ValueType::kRelationship: return relationship_properties(context, subject.word());
     default: throw_type("Map, Node or Relationship", subject);
   }
 }

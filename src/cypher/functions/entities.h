@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cypher/runtime/query_context.h"
+#include "graph/read/resolved_entity.h"
 #include "graph/value/value.h"
 
 namespace graft::cypher {
@@ -29,6 +30,9 @@ class LateToken {
   uint64_t version_ = ~uint64_t{0};
 };
 
+// For the functions below, and for readers that need to know an entity's origin.
+graph::ResolvedEntity resolve(QueryContext& context, const graph::Value& entity);
+
 // key: kNoToken gives null. These two take a token, so only property_of() reads the properties of a foreign entity.
 graph::Value node_property(QueryContext& context, graph::NodeId id, graph::PropertyKeyId key);
 graph::Value relationship_property(QueryContext& context, graph::RelationshipId id, graph::PropertyKeyId key);
@@ -41,11 +45,6 @@ graph::RelationshipRecord relationship_record(QueryContext& context, graph::Rela
 graph::Value path_elements(const graph::Path& path);  // a list of its nodes and relationships in turn
 void require_node(const QueryContext& context, graph::NodeId id);
 void require_relationship(const QueryContext& context, graph::RelationshipId id);
-
-// These read the view, or the last state of a deleted entity that a trigger has got as a parameter.
-std::vector<graph::LabelId> node_labels(const QueryContext& context, graph::NodeId id);
-bool node_has_label(const QueryContext& context, graph::NodeId id, graph::LabelId label);
-graph::RelationshipRecord stored_relationship(const QueryContext& context, graph::RelationshipId id);
 
 // subject.key for an entity, map, temporal value or point; null for null. Throws kType for other types.
 graph::Value property_of(QueryContext& context, const graph::Value& subject, std::string_view key);

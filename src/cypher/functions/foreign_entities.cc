@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "graph/read/lost_pin.h"
+
 namespace graft::cypher {
 
 void refuse_foreign_entity() {
@@ -15,7 +17,7 @@ void refuse_foreign_entity() {
 
 void refuse_foreign_arguments(QueryContext& context, std::span<const graph::Value> arguments,
                               std::string_view routine) {
-  if (context.made_entities() == nullptr || context.made_entities()->graphs().empty()) return;
+  if (context.made_entities() == nullptr || !context.made_entities()->has_foreign_ids) return;
   const auto is_foreign = [](uint64_t id) { return graph::is_foreign(id); };
   if (std::ranges::none_of(arguments, [&](const graph::Value& value) { return holds_entity(value, is_foreign); }))
     return;

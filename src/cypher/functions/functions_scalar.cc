@@ -8,9 +8,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/entities.h"
-#include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/function_helpers.h"
-#include "cypher/functions/made_entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/value_string.h"
 #include "graph/value/element_id.h"
@@ -35,25 +33,22 @@ Value entity_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
   if (args[0].type() != ValueType::kNode && args[0].type() != ValueType::kRelationship)
     throw_type("Node or Relationship", args[0]);
-  const auto foreign = find_foreign(context, args[0]);
-  const bool is_own_past = foreign && foreign->graph.view->database() == context.view().database();
-  return Value::integer(static_cast<int64_t>(is_own_past ? foreign->id : args[0].word()));
+  const uint64_t id = args[0].word();
+  const graph::ForeignGraph* foreign = graph::is_foreign(id) ? resolve(context, args[0]).foreign_graph() : nullptr;
+  const bool is_own_past = foreign != nullptr && foreign->view->database() == context.view().database();
+  return Value::integer(static_cast<int64_t>(is_own_past ? graph::untagged(id) : id));
 }
 
 Value element_id(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
-  if (const graph::MadeEntity* made = find_made(context, args[0])) return Value::string(made->element_id());
-  const auto foreign = find_foreign(context, args[0]);
-  const graph::DatabaseNo database = foreign ? foreign->graph.view->database() : context.view().database();
-  const uint64_t id = graph::untagged(args[0].word());
-  if (args[0].type() == ValueType::kNode) return Value::string(graph::node_element_id(database, id));
-  if (args[0].type() == ValueType::kRelationship) return Value::string(graph::relationship_element_id(database, id));
-  throw_type("Node or Relationship", args[0]);
+  if (args[0].type() != ValueType::kNode && args[0].type() != ValueType::kRelationship)
+    throw_type("Node or Relationship", args[0]);
+  return Value::string(resolve(context, args[0]).element_id());
 }
 
 graph::RelationshipRecord record_of(QueryContext& context, const Value& v) {
   if (v.type() != ValueType::kRelationship) throw_type("Relationship", v);
-  return relationship_record(context, v.as_relationship());
+  return relationship_record(context, graph::entity_id(v));
 }
 
 Value start_node(QueryContext& context, Arguments args) {
@@ -66,13 +61,13 @@ Value end_node(QueryContext& context, Arguments args) {
 Value type(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
   if (args[0].type() != ValueType::kRelationship) throw_type("Relationship", args[0]);
-  return relationship_type_name(context, args[0].as_relationship());
+  return relationship_type_name(context, graph::entity_id(args[0]));
 }
 
 Value labels(QueryContext& context, Arguments args) {
   if (args[0].is_null()) return Value();
   if (args[0].type() != ValueType::kNode) throw_type("Node", args[0]);
-  return label_names(context, args[0].as_node());
+  return label_names(context, graph::entity_id(args[0]));
 }
 
 Value properties(QueryContext& context, Arguments args) {

@@ -60,12 +60,12 @@ Value make_virtual_relationship(QueryContext& context, const Value& start, const
   }
   if (type.type() != ValueType::kString) throw_type("String", type);
   return Value::relationship(
-      add_made(context, {.type = type, .start = start.as_node(), .end = end.as_node()}, properties));
+      add_made(context, {.type = type, .start = graph::entity_id(start), .end = graph::entity_id(end)}, properties));
 }
 
 const graph::MadeEntity* find_made(QueryContext& context, const Value& value) {
-  if (value.type() == ValueType::kNode) return find_made(context, value.as_node());
-  return value.type() == ValueType::kRelationship ? find_made(context, value.as_relationship()) : nullptr;
+  const bool is_entity = value.type() == ValueType::kNode || value.type() == ValueType::kRelationship;
+  return is_entity ? find_made(context, value.word()) : nullptr;
 }
 
 }  // namespace graft::cypher

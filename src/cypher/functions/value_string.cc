@@ -21,8 +21,8 @@ class ValueStringWriter {
       case graph::ValueType::kString: return append(value.as_string());
       case graph::ValueType::kList: return write_list(value.as_list());
       case graph::ValueType::kMap: return write_map(value.as_map());
-      case graph::ValueType::kNode: return write_node(value.as_node());
-      case graph::ValueType::kRelationship: return write_relationship(value.as_relationship());
+      case graph::ValueType::kNode: return write_node(graph::entity_id(value));
+      case graph::ValueType::kRelationship: return write_relationship(graph::entity_id(value));
       case graph::ValueType::kPath: return write_path(value.as_path());
       case graph::ValueType::kVector: return write_vector(value.as_vector());
       default: return append(graph::to_text(value));

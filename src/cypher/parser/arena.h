@@ -1,7 +1,7 @@
 #pragma once
 
-// Owns the nodes of one statement: syntax tree, resolved expressions and plan. Nodes may share others. They are
-// destroyed together and without recursion, however deep the tree is. Immutable once the statement is planned.
+// Owns the nodes of a syntax tree, or those of a plan with its copy of that tree. Nodes may share others. They are
+// destroyed together and without recursion, however deep the tree is.
 
 #include <utility>
 #include <vector>

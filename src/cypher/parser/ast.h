@@ -1,8 +1,8 @@
 #pragma once
 
-// The syntax tree of a statement. The parser creates it, semantic analysis fills in the fields marked "resolved", and
-// the planner rewrites expressions for the executor (aggregations and subqueries become slots and plans). All nodes are
-// owned by the statement's Arena.
+// The syntax tree of a statement. The parser creates it, and semantic analysis fills in the fields marked "resolved".
+// From then on it is immutable, and threads share it. Each planning rewrites a copy of its own for the executor, so a
+// new pointer field needs an entry in copy_tree.cc. All nodes are owned by an Arena.
 
 #include <cstdint>
 #include <optional>
@@ -43,7 +43,7 @@ struct Token {
 
 struct PlanNode;      // plan/plan.h
 struct FunctionInfo;  // functions/registry.h
-struct GraphPart;     // procedures/graph_part.h
+struct GraphPart;
 struct PathPattern;
 struct Query;
 struct ShowCommand;
@@ -305,6 +305,7 @@ enum class ClauseKind : uint8_t {
   kLoadCsv,
   kShow,
   kFinish,
+  kPart,  // made by the analysis
 };
 struct Clause {
   ClauseKind kind;
@@ -328,7 +329,7 @@ struct UseClause : Clause {  // `graph` is also in Statement::used_databases
   UsedDatabase graph;
   Expr* name = nullptr;   // if that is computed
   std::string reference;  // the text behind USE
-  // The other clauses of its query, and the end of that query. The views last only until the end of the analysis.
+  // The other clauses of its query, and the end of that query. The views point into Statement::text.
   std::string_view text_before, text_after;
   uint32_t end_offset = 0;
 };
@@ -459,7 +460,6 @@ struct CallProcedureClause : Clause {
   std::vector<YieldItem> yields;
   bool has_yield = false, yield_star = false;
   Expr* where = nullptr;
-  const GraphPart* part = nullptr;  // if the analysis has made this call for a part; `name` is then empty
 };
 
 struct InTransactions {
@@ -496,6 +496,12 @@ struct LoadCsvClause : Clause {
 struct ShowClause : Clause {  // SHOW or TERMINATE with YIELD, beside other clauses
   ShowClause() : Clause(ClauseKind::kShow) {}
   ShowCommand* command = nullptr;
+};
+struct PartClause : Clause {  // stands for a query that runs on another graph
+  PartClause() : Clause(ClauseKind::kPart) {}
+  const GraphPart* part = nullptr;
+  std::vector<Expr*> arguments;  // the graph's name if that is computed, and then one for each import
+  std::vector<Slot> slots;       // one for each column
 };
 struct FinishClause : Clause {
   FinishClause() : Clause(ClauseKind::kFinish) {}
@@ -613,12 +619,30 @@ struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or
 };
 
 struct Statement {
+  std::string_view text;  // that positions refer to
   QueryMode mode = QueryMode::kNormal;
   LanguageVersion language = LanguageVersion::kCypher5;
   bool only_cypher5 = false;  // CYPHER 5 is written. Without a prefix, additions of Cypher 25 work as well.
   Query* query = nullptr;     // exactly one of query and command
   Command* command = nullptr;
   std::vector<UsedDatabase> used_databases;
+};
+
+// A subquery, or an arm of a UNION, that begins with USE and only reads. It runs as a statement of its own, with its
+// own plan and QueryContext (docs/internals/adr/0039-parts.md).
+struct GraphPart {
+  struct Import {
+    std::string variable;
+    std::string parameter;  // takes the variable's value into `statement`
+  };
+  uint64_t id = 0;  // unique in the process, and never 0: identifies the part's plans in the cache
+  UsedDatabase graph;
+  std::string reference;  // the text behind USE
+  Statement statement;    // not analysed, since each database has its own stored routines and default language
+  std::string text;       // of the query without its USE, for reports and statistics
+  std::string shape;      // of `text`
+  std::vector<Import> imports;
+  std::vector<std::string> columns;
 };
 
 }  // namespace graft::cypher

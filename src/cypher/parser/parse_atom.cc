@@ -313,9 +313,10 @@ Expr* Parser::case_condition(Expr* subject, bool* extended) {
 Expr* Parser::case_expression() {
   Expr* e = make(ExprKind::kCase, here());
   expect_word("CASE");
-  const size_t before_subject = work_done();
+  const size_t before_subject = work_done(), subqueries = subqueries_;
   Expr* subject = is_keyword("WHEN") ? nullptr : expression();
   const size_t subject_size = work_done() - before_subject;
+  const bool has_subquery = subqueries_ != subqueries;
   std::vector<std::vector<Expr*>> conditions;
   std::vector<std::vector<bool>> tests;  // the condition compares with the subject itself
   std::vector<Expr*> results;
@@ -339,9 +340,12 @@ Expr* Parser::case_expression() {
   for (size_t i = 0; i < results.size(); ++i) {
     std::vector<Expr*> alternatives;
     for (size_t j = 0; j < conditions[i].size(); ++j) {
-      if (any_extended) repeat(subject_size);
       Expr* c = conditions[i][j];
-      alternatives.push_back(any_extended && !tests[i][j] ? make(ExprKind::kEqual, c->position, {subject, c}) : c);
+      if (any_extended) {
+        repeat(subject_size);
+        c = repeated(tests[i][j] ? c : make(ExprKind::kEqual, c->position, {subject, c}), has_subquery);
+      }
+      alternatives.push_back(c);
     }
     e->children.push_back(alternatives.size() == 1 ? alternatives[0]
                                                    : make(ExprKind::kOr, alternatives[0]->position, alternatives));

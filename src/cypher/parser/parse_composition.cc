@@ -13,6 +13,7 @@ Query* Parser::query_of(SingleQuery* part, Position position) {
 
 Query* Parser::query() {
   Depth depth(this);
+  ++subqueries_;
   const auto step = [&] { return is_word("WHEN") ? conditional_query() : union_query(); };
   Query* first = step();
   if (!is_word("NEXT")) return first;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cypher/parser/copy_tree.h"
 #include "cypher/parser/parser_impl.h"
 
 namespace graft::cypher {
@@ -138,15 +139,20 @@ Expr* Parser::binary(int min_precedence) {
   }
 }
 
+Expr* Parser::repeated(Expr* operand, bool has_subquery) const {
+  return has_subquery ? copy_tree(*operand, arena_) : operand;
+}
+
 // a < b <= c means a < b AND b <= c.
 Expr* Parser::comparison_chain(Expr* left) {
   std::vector<Expr*> parts;
   const Position position = here();
   ExprKind kind;
-  size_t operand = work_done();
+  size_t operand = work_done(), subqueries = subqueries_;
   while (binary_operator(&kind) == kComparisonLevel) {
     repeat(work_done() - operand);
     operand = work_done();
+    left = repeated(left, std::exchange(subqueries, subqueries_) != subqueries_);
     const Position at = here();
     take_operator(kind);
     Expr* right = binary(kPredicateLevel);

@@ -17,6 +17,7 @@ Statement Parser::statement() {
     out.mode = QueryMode::kProfile;
   }
   query_options();
+  out.text = text_;
   out.language = language_;
   out.only_cypher5 = only_cypher5_;
   out.command = command_after_use();

@@ -67,6 +67,9 @@ class Parser {
   // An operand that stands in the tree twice doubles the work of later passes at each level of nesting.
   size_t work_done() const { return next_ + repeated_; }  // in tokens
   void repeat(size_t tokens);                             // throws above a limit
+  // Returns an operand for one more place in the tree. One with a subquery is copied, because the analysis rewrites
+  // subqueries, and can do that only once.
+  Expr* repeated(Expr* operand, bool has_subquery) const;
 
   struct Depth {
     explicit Depth(Parser* p);
@@ -279,6 +282,7 @@ class Parser {
   std::set<size_t> map_comprehensions_;  // tokens '{' that are known to begin one
   size_t key_end_ = 0;  // the colon behind the key of a map comprehension, which begins no test of a label
   LanguageVersion language_;
+  size_t subqueries_ = 0;  // the queries read so far
   bool only_cypher5_ = false;
   size_t first_clause_token_ = 0;
   std::vector<UsedDatabase> used_databases_;

@@ -146,7 +146,6 @@ std::string Describer::index_operator(const PlanIndexSeek& n) {
 }
 
 std::string Describer::operator_name(const PlanNode& node) {
-  if (part_of(node) != nullptr) return "Use";
   switch (node.op) {
     case PlanOp::kNodeByIdSeek:
       return static_cast<const PlanIdSeek&>(node).element_id ? "NodeByElementIdSeek" : "NodeByIdSeek";
@@ -381,8 +380,8 @@ std::string Describer::details(const PlanNode& node) const {
       return name(n.entity) + " WHERE " + (n.element_id ? "elementId(" : "id(") + name(n.entity) +
              (n.many ? ") IN " : ") = ") + text_of(*n.ids);
     }
+    case PlanOp::kUse: return static_cast<const PlanGraphPart&>(node).part->reference;
     case PlanOp::kProcedureCall:
-      if (part_of(node) != nullptr) return static_cast<const PlanProcedureCall&>(node).name;
       return static_cast<const PlanProcedureCall&>(node).name + "(" +
              texts(static_cast<const PlanProcedureCall&>(node).arguments, ", ") + ")";
     case PlanOp::kProduceResults: {

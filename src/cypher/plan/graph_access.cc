@@ -10,7 +10,6 @@
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
-#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -325,6 +324,9 @@ void AccessReader::Collector::operation(const PlanNode& op) {
       return;
     case PlanOp::kProduceResults: return results(node_as<PlanResults>(op));
     case PlanOp::kProcedureCall: return procedure(node_as<PlanProcedureCall>(op));
+    case PlanOp::kUse:
+      if (node_as<PlanGraphPart>(op).part->graph.moment.empty()) read_anything();  // no write changes the past
+      return;
     case PlanOp::kCreate: return created(node_as<PlanCreate>(op).nodes, node_as<PlanCreate>(op).relationships);
     case PlanOp::kMerge:
       created(node_as<PlanMerge>(op).nodes, node_as<PlanMerge>(op).relationships);
@@ -385,7 +387,6 @@ void AccessReader::Collector::read_anything() { out_.other.reads.add(any_access(
 
 // A procedure may touch any labels and keys.
 void AccessReader::Collector::procedure(const PlanProcedureCall& call) {
-  if (call.part != nullptr && !call.part->graph.moment.empty()) return;  // no write changes the past
   if (is_row_procedure(call)) out_.other.calls_procedure = true;
   else if (call.procedure->mode == ProcedureMode::kRead || call.procedure->mode == ProcedureMode::kDbms)
     read_anything();

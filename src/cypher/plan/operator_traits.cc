@@ -55,6 +55,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kRowByRow: return {"RowByRow", kNarrows | kKeepsOrder | kNoRepeat};
     case PlanOp::kLoadCsv: return {"LoadCSV", kExternal};
     case PlanOp::kProcedureCall: return {"ProcedureCall", kExternal};
+    case PlanOp::kUse: return {"Use", kExternal};
     case PlanOp::kProduceResults: return {"ProduceResults", kNarrows | kNoRepeat | kRowsOnly};
     case PlanOp::kEmptyResult: return {"EmptyResult", kNoRepeat};
     case PlanOp::kProjectEndpoints: return {"ProjectEndpoints", kPerRow | kMapsRows | kParallel};

@@ -67,6 +67,7 @@ enum class PlanOp : uint8_t {
   kRowByRow,  // passes its input on one row at a time
   kLoadCsv,
   kProcedureCall,
+  kUse,
   kProduceResults,
   kEmptyResult,
   kProjectEndpoints,
@@ -353,14 +354,16 @@ struct PlanProcedureCall : PlanNode {
   PlanProcedureCall() : PlanNode(PlanOp::kProcedureCall) {}
   std::string name;
   const ProcedureInfo* procedure = nullptr;
-  const GraphPart* part = nullptr;  // null for an ordinary procedure
   std::vector<Expr*> arguments;
   std::vector<std::pair<uint32_t, Slot>> yields;  // index of the output field -> slot
   bool is_void = false;                           // no output fields: input rows pass through
 };
-inline const GraphPart* part_of(const PlanNode& node) {
-  return node.op == PlanOp::kProcedureCall ? static_cast<const PlanProcedureCall&>(node).part : nullptr;
-}
+struct PlanGraphPart : PlanNode {  // runs a part for each input row, and adds the part's columns
+  PlanGraphPart() : PlanNode(PlanOp::kUse) {}
+  const GraphPart* part = nullptr;
+  std::vector<Expr*> arguments;  // as in PartClause
+  std::vector<Slot> slots;
+};
 // kProduceResults: the statement's columns, in order. kEmptyResult: runs the child to its end and returns no rows.
 struct PlanResults : PlanNode {
   explicit PlanResults(PlanOp o) : PlanNode(o) {}

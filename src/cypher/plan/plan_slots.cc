@@ -100,6 +100,7 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kUnwind: return one(as<PlanUnwind>(node).list);
     case PlanOp::kLoadCsv: return one(as<PlanLoadCsv>(node).url);
     case PlanOp::kProcedureCall: return all(as<PlanProcedureCall>(node).arguments);
+    case PlanOp::kUse: return all(as<PlanGraphPart>(node).arguments);
     case PlanOp::kCreate: return each_created(as<PlanCreate>(node).nodes, as<PlanCreate>(node).relationships, visit);
     case PlanOp::kSetProperties:
     case PlanOp::kRemove: return each_set_item(as<PlanSet>(node).items, visit);

@@ -22,7 +22,8 @@ class PlanBuilder {
         procedures_(procedures),
         match_(this, draft, estimates, options),
         statement_writes_(statement_writes) {}
-  // Sets the root of the draft. Of the result, `plan` and `counts_used` are left to the caller.
+  // Sets the root of the draft, and rewrites the statement's nodes, which must belong to the draft. Of the result,
+  // `plan` and `counts_used` are left to the caller.
   PlannedStatement build(const Statement& statement);
 
   // ---- Expressions (lower.cc)
@@ -49,6 +50,7 @@ class PlanBuilder {
   void unwind(const UnwindClause& c, PlanStream* s);
   void load_csv(const LoadCsvClause& c, PlanStream* s);
   void call_procedure(const CallProcedureClause& c, PlanStream* s);
+  void use_part(const PartClause& c, PlanStream* s);
   void call_subquery(const CallSubqueryClause& c, PlanStream* s, const SlotSet& fixed);
   void show(ShowCommand* c, PlanStream* s, const SlotSet& fixed);
   PlanNode* command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns);

@@ -163,7 +163,7 @@ const PlanNode* input_that_gives_order(const PlanNode& n) {
 }
 
 bool chooses_order(const PlanNode& n) {
-  return n.op == PlanOp::kSort || n.op == PlanOp::kTop || n.op == PlanOp::kProcedureCall;
+  return n.op == PlanOp::kSort || n.op == PlanOp::kTop || n.op == PlanOp::kProcedureCall || n.op == PlanOp::kUse;
 }
 
 bool any_chooses_order(const PlanNode* n);

@@ -12,7 +12,6 @@
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
-#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -20,8 +19,7 @@ namespace {
 
 const ProcedureInfo* procedure_called_by(const Clause& clause, const ProcedureRegistry& procedures) {
   if (clause.kind != ClauseKind::kCallProcedure) return nullptr;
-  const auto& call = static_cast<const CallProcedureClause&>(clause);
-  return call.part != nullptr ? &call.part->procedure : procedures.find(call.name);
+  return procedures.find(static_cast<const CallProcedureClause&>(clause).name);
 }
 
 bool contains_row_procedure(const Clause& clause, const ProcedureRegistry& procedures) {
@@ -106,13 +104,14 @@ std::vector<bool> PlanBuilder::find_procedure_inputs(std::span<Clause* const> cl
 size_t PlanBuilder::procedure_input(std::span<Clause* const> clauses, PlanStream* s, const SlotSet& fixed) {
   const Clause& first = *clauses[0];
   const ProcedureInfo* procedure = procedure_called_by(first, procedures_);
+  const bool calls_read =
+      procedure != nullptr ? procedure->mode == ProcedureMode::kRead : first.kind == ClauseKind::kPart;
   const auto matches = static_cast<size_t>(std::ranges::find_if_not(clauses, is_mandatory_match) - clauses.begin());
   const PlanNode* const input = s->top;
   between_updates_ = false;  // a join within the plan for one row holds up no update
   following_clauses_ = {};
   if (matches > 0) matches_before_procedure(clauses, matches, s, fixed);
-  else if (input != nullptr && procedure != nullptr && procedure->mode == ProcedureMode::kRead)
-    read_for_each_row(s, [&](PlanStream* rows) { clause(first, rows, fixed); });
+  else if (input != nullptr && calls_read) read_for_each_row(s, [&](PlanStream* rows) { clause(first, rows, fixed); });
   else clause(first, s, fixed);
   for (PlanNode* n = s->top; n != input && has_trait(*n, OperatorTraits::kPerRow); n = n->left)
     n->before_procedure = true;

@@ -7,7 +7,6 @@
 #include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/merge_matches.h"
 #include "cypher/planner/rewrite/predicate_pushdown.h"
-#include "cypher/procedures/graph_part.h"
 #include "cypher/procedures/registry.h"
 
 namespace graft::cypher {
@@ -205,6 +204,7 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
     case ClauseKind::kForeach: return foreach_clause(static_cast<const ForeachClause&>(c), s, fixed);
     case ClauseKind::kCallProcedure: return call_procedure(static_cast<const CallProcedureClause&>(c), s);
     case ClauseKind::kCallSubquery: return call_subquery(static_cast<const CallSubqueryClause&>(c), s, fixed);
+    case ClauseKind::kPart: return use_part(static_cast<const PartClause&>(c), s);
     case ClauseKind::kLoadCsv: return load_csv(static_cast<const LoadCsvClause&>(c), s);
     case ClauseKind::kShow: return show(static_cast<const ShowClause&>(c).command, s, fixed);
   }
@@ -237,9 +237,8 @@ void PlanBuilder::load_csv(const LoadCsvClause& c, PlanStream* s) {
 }
 
 void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
-  const ProcedureInfo* info = c.part != nullptr ? &c.part->procedure : procedures_.find(c.name);
+  const ProcedureInfo* info = procedures_.find(c.name);
   PlanProcedureCall* call = draft_.node<PlanProcedureCall>();
-  call->part = c.part;
   call->name = info->name;
   call->procedure = info;
   call->is_void = info->outputs.empty();
@@ -275,6 +274,17 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
   s->bound.insert(nulls.begin(), nulls.end());
   draft_.push(s, call, call->is_void ? s->rows : s->rows * info->estimated_rows);
   where(c.where, s);
+}
+
+void PlanBuilder::use_part(const PartClause& c, PlanStream* s) {
+  constexpr double kRowsOfPart = 10;  // the planner does not look into a part
+  PlanGraphPart* use = draft_.node<PlanGraphPart>();
+  use->part = c.part;
+  use->slots = c.slots;
+  for (Expr* argument : c.arguments) use->arguments.push_back(lower(argument, *s));
+  draft_.leaf_or_top(s);
+  s->bound.insert(c.slots.begin(), c.slots.end());
+  draft_.push(s, use, s->rows * kRowsOfPart);
 }
 
 void PlanBuilder::call_subquery(const CallSubqueryClause& c, PlanStream* s, const SlotSet& fixed) {

@@ -1,5 +1,6 @@
 #include "cypher/planner/planner.h"
 
+#include "cypher/parser/copy_tree.h"
 #include "cypher/plan/plan_verifier.h"
 #include "cypher/planner/eager_analysis.h"
 #include "cypher/planner/index_candidates.h"
@@ -10,14 +11,14 @@
 
 namespace graft::cypher {
 
-PlannedStatement plan_statement(const Statement& statement, Analysis analysis, std::shared_ptr<Arena> arena,
+PlannedStatement plan_statement(const Statement& statement, const Analysis& analysis,
                                 const ProcedureRegistry& procedures, const graph::GraphView& view,
                                 PlannerOptions options, const DataKnowledge& knowledge) {
   GRAFT_CHECK(!knowledge.fixed_graph || !analysis.effects.writes());
-  PlanDraft draft(std::move(arena), std::move(analysis.slots), view.planning_catalog(), options);
+  PlanDraft draft(std::make_shared<Arena>(), analysis.slots, view.planning_catalog(), options);
   CardinalityEstimator estimates(view, draft.catalog(), knowledge);
-  PlannedStatement out =
-      PlanBuilder(&draft, &estimates, procedures, options, analysis.effects.writes()).build(statement);
+  PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options, analysis.effects.writes())
+                             .build(copy_tree(statement, draft.arena()));
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
   if (options.optimise) PlanRewriter(&draft, estimates).run();
   if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();

@@ -30,8 +30,9 @@ struct PlannedStatement {
   std::vector<Notification> notifications;      // hints that could not be followed
 };
 
-// Plans an analysed statement against the catalog and counts of `view`. Throws QueryError.
-PlannedStatement plan_statement(const Statement& statement, Analysis analysis, std::shared_ptr<Arena> arena,
+// Plans an analysed statement against the catalog and counts of `view`. Only reads the statement, so several threads
+// may plan it at once. The statement must outlive the plan. Throws QueryError.
+PlannedStatement plan_statement(const Statement& statement, const Analysis& analysis,
                                 const ProcedureRegistry& procedures, const graph::GraphView& view,
                                 PlannerOptions options = {}, const DataKnowledge& knowledge = {});
 

@@ -189,7 +189,7 @@ TEST(PlanCacheTest, IsBoundedInBytes) {
     std::vector<std::string> names;
     std::vector<Notification> notes;
   };
-  MemoryPool pool(16 << 20);
+  MemoryPool pool(8 << 20);
   PlanCache cache(&pool);
   for (uint64_t i = 0; i <= 8; ++i) cache.put(std::to_string(i), {}, std::make_shared<LargePlan>());
   EXPECT_EQ(pool.used(), 8U << 20);

@@ -24,7 +24,7 @@ uint64_t entity_id_in(const ProcedureCall& call, const Value& value, ValueType t
   const bool node = type == ValueType::kNode;
   const std::string what = node ? "node" : "relationship";
   std::optional<uint64_t> id;
-  if (value.type() == type) id = node ? value.as_node() : value.as_relationship();
+  if (value.type() == type) id = graph::entity_id(value);
   else if (value.type() == ValueType::kInteger) id = static_cast<uint64_t>(value.as_integer());
   else if (value.type() == ValueType::kString)
     id = graph::parse_element_id(call.query.view().database(), value.as_string(), !node);

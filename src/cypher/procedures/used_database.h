@@ -1,7 +1,7 @@
 #pragma once
 
 // Checks the USE clauses of a statement that is about to run. The server binds a statement to the database of its
-// first USE. Every other USE must name the same database, unless it begins a part (graph_part.h).
+// first USE. Every other USE must name the same database, unless it begins a GraphPart.
 
 #include <memory>
 #include <span>

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "graph/value/made_entities.h"
 #include "graph/value/value.h"
 
 namespace graft::cypher {
@@ -13,11 +14,11 @@ class DistinctValues {
  public:
   // False: there was an equivalent one. May throw when the statement has to end.
   bool insert(const graph::Value& v) {
-    if (v.type() == graph::ValueType::kNode) return nodes_.insert(v.as_node()).second;
+    if (v.type() == graph::ValueType::kNode) return nodes_.insert(graph::entity_id(v)).second;
     return others_.insert(Hashed{v, hash_equivalent(v)}).second;
   }
   bool contains(const graph::Value& v) const {
-    if (v.type() == graph::ValueType::kNode) return nodes_.contains(v.as_node());
+    if (v.type() == graph::ValueType::kNode) return nodes_.contains(graph::entity_id(v));
     return !others_.empty() && others_.contains(Hashed{v, hash_equivalent(v)});
   }
 

@@ -33,7 +33,7 @@ enum class Effect : uint8_t {
   kLoadsFiles,
   kWritesFiles,
   kCommitsBatches,  // CALL { } IN TRANSACTIONS
-  kHasParts,        // may read other graphs: see procedures/graph_part.h
+  kHasParts,        // may read other graphs: see GraphPart
   kFreesSpace,      // the procedure only drops stored data: see only_frees_space()
 };
 

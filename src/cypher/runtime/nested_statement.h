@@ -14,6 +14,7 @@
 namespace graft::cypher {
 
 class PreparedQuery;
+struct GraphPart;
 
 class NestedStatement {
  public:
@@ -40,7 +41,7 @@ class NestedStatements {
     const std::vector<std::string>& columns;
     const std::vector<Notification>& notifications;
   };
-  virtual Part start_part(QueryContext& caller, std::string_view text, const graph::GraphView& view,
+  virtual Part start_part(QueryContext& caller, const GraphPart& part, const graph::GraphView& view,
                           ExecutionOptions options) = 0;
   virtual size_t clear_plans() = 0;  // empties the plan cache, and returns the number of plans dropped
 };

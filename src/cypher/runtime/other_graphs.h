@@ -1,6 +1,6 @@
 #pragma once
 
-// The server's service to the parts of a statement that read another database, or the past (procedures/graph_part.h).
+// The server's service to the parts of a statement that read another database, or the past (see GraphPart).
 
 #include <memory>
 #include <optional>

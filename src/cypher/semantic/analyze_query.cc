@@ -14,6 +14,7 @@ Analysis analyze(Statement* statement, Arena* arena, const ProcedureRegistry& pr
 
 Analysis Analyzer::run(Statement* statement) {
   statement_ = statement;
+  written_uses_ = statement->used_databases;
   language_ = statement->language;
   only_cypher5_ = statement->only_cypher5;
   if (statement->command) {
@@ -138,7 +139,8 @@ bool is_update(ClauseKind kind) {
 
 const char* clause_name(const Clause& c) {
   switch (c.kind) {
-    case ClauseKind::kUse: return "USE";
+    case ClauseKind::kUse:
+    case ClauseKind::kPart: return "USE";
     case ClauseKind::kMatch: return static_cast<const MatchClause&>(c).optional ? "OPTIONAL MATCH" : "MATCH";
     case ClauseKind::kUnwind: return "UNWIND";
     case ClauseKind::kWith: {
@@ -240,7 +242,8 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
   if (is_update(c->kind) || c->kind == ClauseKind::kInsert)
     out_.effects.add({Effect::kReadsGraph, Effect::kWritesGraph});
   switch (c->kind) {
-    case ClauseKind::kUse: return;
+    case ClauseKind::kUse:
+    case ClauseKind::kPart: return;
     case ClauseKind::kMatch: return match(static_cast<MatchClause*>(c), scope);
     case ClauseKind::kUnwind: return unwind(static_cast<UnwindClause*>(c), scope);
     case ClauseKind::kWith:

@@ -1,69 +1,133 @@
-// Queries that begin with USE. One that only reads, and may name another graph, becomes a part
-// (procedures/graph_part.h):
+// Queries that begin with USE. One that only reads, and may name another graph, becomes a GraphPart. In
 //
-//   CALL (x) { USE g MATCH ... RETURN a }    CALL (x) { CALL part(x) YIELD a RETURN a }
+//   CALL (x) { USE g MATCH ... RETURN a }
 //
-// where the part has the text WITH $` x` AS x CALL (x) { MATCH ... RETURN a } RETURN a. Any other query stays as it is,
-// and its USE must name the statement's own graph.
+// a PartClause and a RETURN replace the clauses in braces. The part's statement gets its imports as parameters:
+//
+//   WITH $x AS x CALL (x) { MATCH ... RETURN a } RETURN a
+//
+// Any other query stays as it is, and its USE must name the statement's own graph.
 
 #include <algorithm>
+#include <atomic>
 
-#include <absl/strings/str_join.h>
 #include <fmt/format.h>
 
+#include "cypher/parser/copy_tree.h"
 #include "cypher/parser/lexer.h"
-#include "cypher/procedures/graph_part.h"
+#include "cypher/parser/shape.h"
 #include "cypher/semantic/analyzer_impl.h"
-#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 namespace {
 
-std::set<std::string, std::less<>> words_of_query(std::string_view text) {
-  std::set<std::string, std::less<>> words;
-  for (const LexToken& token : tokenize(text)) {
-    if (token.kind == TokenKind::kIdentifier) words.emplace(token.raw);
-    if (token.kind == TokenKind::kEscaped) words.insert(token.value);
+// Builds the statement of a part, as the parser would, around the part's own clauses.
+class PartBuilder {
+ public:
+  // written: a copy of the query from before its analysis.
+  PartBuilder(const UseClause& use, SingleQuery* written, Arena* arena)
+      : arena_(arena), part_(*arena->make<GraphPart>()), query_(written), position_(use.position) {
+    static std::atomic<uint64_t> last_id{0};
+    part_.id = ++last_id;
+    part_.graph = use.graph;
+    part_.reference = use.reference;
+    part_.text = fmt::format("{} {}", use.text_before, use.text_after);
+    const std::vector<LexToken> tokens = tokenize(part_.text);
+    part_.shape = shape_of(part_.text, tokens, [](const LexToken&) { return false; });
+    for (const LexToken& token : tokens) {
+      if (token.kind == TokenKind::kIdentifier) words_.emplace(token.raw);
+      if (token.kind == TokenKind::kEscaped) words_.insert(token.value);
+      if (token.kind == TokenKind::kParameter) parameters_.insert(token.value);
+    }
+    query_->clauses.erase(query_->clauses.begin());  // the USE
   }
-  return words;
-}
 
-std::string quoted_name_list(const std::vector<std::string>& names) {
-  return absl::StrJoin(names, ", ",
-                       [](std::string* out, const std::string& name) { *out += graph::quoted_name(name); });
-}
+  GraphPart& part() { return part_; }
+  bool mentions(const std::string& variable) const { return words_.contains(variable); }
 
-// The blank sets the parameter apart from those that users write.
-std::string parameter_for_import(const std::string& variable) { return " " + variable; }
-
-std::string with_imports(const std::vector<std::string>& variables, const std::string& query) {
-  std::string text;
-  for (const std::string& variable : variables) {
-    text += fmt::format("{} ${} AS {}", text.empty() ? "WITH" : ",", graph::quoted_name(parameter_for_import(variable)),
-                        graph::quoted_name(variable));
+  // Puts WITH $a AS a, $b AS b in front.
+  void import_variables(const std::vector<std::string>& variables) {
+    if (variables.empty()) return;
+    ProjectionClause* with = prepend<ProjectionClause>(ClauseKind::kWith);
+    for (const std::string& variable : variables) add_item(imported(variable, variable), variable, with);
   }
-  return text.empty() ? query : text + " " + query;
-}
 
-constexpr const char* kTableAfterNext = "the table before NEXT";
+  // Puts UNWIND $rows AS row WITH row[0] AS a, row[1] AS b in front, which reverses Analyzer::collect_rows().
+  void import_table(const std::vector<std::string>& columns) {
+    const std::string row = unused("row", &words_);
+    ProjectionClause* with = prepend<ProjectionClause>(ClauseKind::kWith);
+    for (const std::string& column : columns) {
+      Expr* index = leaf(ExprKind::kLiteral, "");
+      index->literal = graph::Value::integer(std::ssize(with->items));
+      Expr* value = leaf(ExprKind::kIndex, "");
+      value->children = {leaf(ExprKind::kVariable, row), index};
+      add_item(value, column, with);
+    }
+    UnwindClause* unwind = prepend<UnwindClause>();
+    unwind->list = imported("the table before NEXT", "rows");
+    unwind->variable = row;
+  }
 
-// The reverse of Analyzer::collect_rows().
-std::string with_table(const std::vector<std::string>& columns, const std::string& query) {
-  const std::string table = graph::quoted_name(parameter_for_import(kTableAfterNext));
-  std::string text = fmt::format("UNWIND ${0} AS {0}", table);
-  for (size_t i = 0; i < columns.size(); ++i)
-    text += fmt::format("{} {}[{}] AS {}", i == 0 ? " WITH" : ",", table, i, graph::quoted_name(columns[i]));
-  return text + " " + query;
-}
+  // Wraps the clauses in CALL (a, b) { ... }, so that no WITH among them drops these variables.
+  void import_into_call(const std::vector<std::string>& variables) {
+    if (variables.empty()) return;
+    Query* inner = take_query();
+    ProjectionClause* result = prepend<ProjectionClause>(ClauseKind::kReturn);
+    for (const std::string& column : part_.columns) add_item(leaf(ExprKind::kVariable, column), column, result);
+    CallSubqueryClause* call = prepend<CallSubqueryClause>();
+    call->has_scope = true;
+    call->query = inner;
+    for (const std::string& variable : variables) call->imports.push_back(leaf(ExprKind::kVariable, variable));
+    import_variables(variables);
+  }
 
-std::string options_of_statement(const Statement& statement) {
-  const QueryMode mode = statement.mode;
-  return std::string(mode == QueryMode::kExplain   ? "EXPLAIN "
-                     : mode == QueryMode::kProfile ? "PROFILE "
-                                                   : "") +
-         (statement.only_cypher5                             ? "CYPHER 5 "
-          : statement.language == LanguageVersion::kCypher25 ? "CYPHER 25 "
-                                                             : "");
+  // Returns the clauses so far as a query, and begins a new list of clauses.
+  Query* take_query() {
+    Query* query = arena_->make<Query>();
+    query->position = position_;
+    query->parts = {std::exchange(query_, arena_->make<SingleQuery>())};
+    return query;
+  }
+
+ private:
+  static std::string unused(std::string name, std::set<std::string>* taken) {
+    while (!taken->insert(name).second) name += '_';
+    return name;
+  }
+
+  Expr* imported(const std::string& variable, const std::string& parameter) {
+    part_.imports.push_back({variable, unused(parameter, &parameters_)});
+    return leaf(ExprKind::kParameter, part_.imports.back().parameter);
+  }
+
+  Expr* leaf(ExprKind kind, const std::string& name) {
+    return arena_->make<Expr>(Expr{.kind = kind, .position = position_, .name = name});
+  }
+
+  void add_item(Expr* value, const std::string& name, ProjectionClause* projection) const {
+    projection->items.push_back({value, name, true, position_});
+  }
+
+  template <class T, class... Arguments>
+  T* prepend(Arguments... arguments) {
+    T* clause = arena_->make<T>(arguments...);
+    clause->position = position_;
+    query_->clauses.insert(query_->clauses.begin(), clause);
+    return clause;
+  }
+
+  Arena* const arena_;
+  GraphPart& part_;
+  SingleQuery* query_;
+  const Position position_;
+  std::set<std::string> words_, parameters_;  // the names in the query, which added names have to avoid
+};
+
+// The USE clauses in the query that `use` begins. The parser lists them behind that one.
+std::vector<UsedDatabase> uses_behind(const UseClause& use, const std::vector<UsedDatabase>& all) {
+  const auto own = std::ranges::find_last(all, use.graph.offset, &UsedDatabase::offset).begin();
+  GRAFT_CHECK(own != all.end());
+  return {own + 1, std::find_if(own, all.end(), [&](const UsedDatabase& u) { return u.offset >= use.end_offset; })};
 }
 
 }  // namespace
@@ -73,9 +137,10 @@ bool Analyzer::names_own_graph(const UsedDatabase& used) {
   const auto spelling = [](const UsedDatabase& u) {
     return std::tie(u.name, u.is_parameter, u.moment, u.moment_is_parameter);
   };
-  const UsedDatabase& first = statement_->used_databases.front();
-  if (first.leading && spelling(first) == spelling(used)) return true;
-  if (!is_own_ || !used.moment.empty() || (first.leading && !first.moment.empty())) return false;
+  const UsedDatabase& first = written_uses_.front();
+  const bool first_chooses = first.leading && !first.is_computed;
+  if (first_chooses && spelling(first) == spelling(used)) return true;
+  if (!is_own_ || !used.moment.empty() || (first_chooses && !first.moment.empty())) return false;
   return out_.graph_names.emplace_back(used, is_own_(used)).second;
 }
 
@@ -98,13 +163,23 @@ void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
   }
   const Scope imported = chain->scope;
   const size_t first = chain->clauses.size();
+  SingleQuery* const written = copy_tree(query, arena_);
   const bool can_be_part = append_apart(query, chain);
   const ProjectionClause* const result = result_of(chain->clauses);
   const bool is_query = chain->role == QueryRole::kStatement || chain->role == QueryRole::kCall;
   if (can_be_part && is_query && result != nullptr && !names_own_graph(use.graph)) {
     if (chain->role == QueryRole::kCall || !chain->fixed.empty()) check_subquery_result(query, {});
     chain->clauses.resize(first);
-    return append_part_call(use, imported, *result, chain);
+    GraphPart* part = append_part_clause(use, written, imported, *result, chain);
+    part->statement.used_databases = uses_behind(use, written_uses_);  // the part checks them when it runs
+    const auto is_within = [&](const UsedDatabase& used) {
+      return used.offset >= use.graph.offset && used.offset < use.end_offset;
+    };
+    std::erase_if(statement_->used_databases, is_within);
+    std::erase_if(out_.parts, is_within);
+    out_.parts.push_back(use.graph);
+    effects_under_use_.add({Effect::kHasParts});
+    return;
   }
   if (use.name == nullptr) return;
   fail(
@@ -127,69 +202,45 @@ bool Analyzer::append_apart(const SingleQuery& query, Chain* chain) {
   return only_reads;
 }
 
-void Analyzer::append_part_call(const UseClause& use, const Scope& imported, const ProjectionClause& result,
-                                Chain* chain) {
-  auto* part = arena_->make<GraphPart>();
-  auto* call = arena_->make<CallProcedureClause>();
-  call->position = use.position;
-  call->part = part;
-  call->has_arguments = call->has_yield = true;
-  if (use.name != nullptr) call->arguments.push_back(use.name);
+GraphPart* Analyzer::append_part_clause(const UseClause& use, SingleQuery* written, const Scope& imported,
+                                        const ProjectionClause& result, Chain* chain) {
+  PartBuilder builder(use, written, arena_);
+  GraphPart& part = builder.part();
+  auto* clause = arena_->make<PartClause>();
+  clause->position = use.position;
+  clause->part = &part;
+  if (use.name != nullptr) clause->arguments.push_back(use.name);
+  const auto pass = [&](Slot slot) { clause->arguments.push_back(reference(slot, use.position)); };
 
-  std::string query = fmt::format("{} {}", use.text_before, use.text_after);
-  const auto words = words_of_query(query);
-  std::vector<std::string> fixed, others, columns;
+  std::vector<std::string> fixed, others;
   for (const auto& [name, variable] : imported) {
-    const bool is_fixed = chain->fixed.contains(name);
-    if (is_fixed && !words.contains(name) && name != kLineVariable && name != kFileVariable) continue;
-    (is_fixed ? fixed : others).push_back(name);
-    if (!is_fixed && !chain->one_row) continue;
-    part->imports.push_back(parameter_for_import(name));
-    call->arguments.push_back(reference(variable.slot, use.position));
+    if (!chain->fixed.contains(name)) others.push_back(name);
+    else if (builder.mentions(name) || name == kLineVariable || name == kFileVariable) fixed.push_back(name);
   }
   if (chain->one_row) {
-    query = with_imports(others, query);
+    builder.import_variables(others);
+    for (const std::string& name : others) pass(imported.at(name).slot);
   } else {  // a step after NEXT runs once, for the whole table
+    builder.import_table(others);
     chain->scope = imported;
-    part->imports.push_back(parameter_for_import(kTableAfterNext));
-    call->arguments.push_back(reference(collect_rows(chain), use.position));
-    query = with_table(others, query);
+    pass(collect_rows(chain));
   }
 
   auto* returned = arena_->make<ProjectionClause>(ClauseKind::kReturn);
   returned->position = result.position;
   chain->scope = chain->fixed;
   for (const ProjectionItem& item : result.items) {
-    const Slot slot = new_slot(item.name);
-    columns.push_back(item.name);
-    part->procedure.outputs.push_back({item.name, "ANY"});
-    call->yields.push_back({item.name, item.name, item.alias_position, slot});
+    const Slot slot = clause->slots.emplace_back(new_slot(item.name));
+    part.columns.push_back(item.name);
     returned->items.push_back({reference(slot, item.alias_position), item.name, true, item.alias_position, slot});
     chain->scope[item.name] = {slot, Type{}};
   }
-  chain->clauses.insert(chain->clauses.end(), {call, returned});
+  chain->clauses.insert(chain->clauses.end(), {clause, returned});
 
-  part->graph = use.graph;
-  part->mode = statement_->mode;
-  part->text = query;
-  if (!fixed.empty()) {
-    part->text = with_imports(fixed, fmt::format("CALL ({}) {{ {} }} RETURN {}", quoted_name_list(fixed), part->text,
-                                                 quoted_name_list(columns)));
-  }
-  part->text.insert(0, options_of_statement(*statement_));
-  part->procedure.name = use.reference;
-  part->procedure.internal = true;
-  part->procedure.inputs.assign(call->arguments.size(), {"argument", "ANY?", {}});
-  part->procedure.call = [part](const ProcedureCall& arguments) { return call_part(*part, arguments); };
-
-  // The part checks the USE clauses within it when it runs.
-  const auto is_within = [&](const UsedDatabase& used) {
-    return used.offset >= use.graph.offset && used.offset < use.end_offset;
-  };
-  std::erase_if(statement_->used_databases, is_within);
-  std::erase_if(out_.parts, is_within);
-  out_.parts.push_back(use.graph);
-  effects_under_use_.add({Effect::kHasParts});
+  builder.import_into_call(fixed);
+  for (const std::string& name : fixed) pass(imported.at(name).slot);
+  part.statement = {statement_->text, statement_->mode, language_, only_cypher5_, builder.take_query()};
+  return &part;
 }
 
 }  // namespace graft::cypher

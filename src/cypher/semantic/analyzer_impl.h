@@ -102,7 +102,8 @@ class Analyzer {
   void append_used(const SingleQuery& query, Chain* chain);
   bool names_own_graph(const UsedDatabase& used);
   bool append_apart(const SingleQuery& query, Chain* chain);
-  void append_part_call(const UseClause& use, const Scope& imported, const ProjectionClause& result, Chain* chain);
+  GraphPart* append_part_clause(const UseClause& use, SingleQuery* written, const Scope& imported,
+                                const ProjectionClause& result, Chain* chain);
 
   // ---- SEARCH (analyze_search.cc)
   void append_search(MatchClause* c, Chain* chain);
@@ -206,8 +207,9 @@ class Analyzer {
   const IsOwnGraph is_own_;
   Analysis out_;
   Statement* statement_ = nullptr;
-  Effects effects_under_use_;           // out_.effects lacks these until the end
-  const Scope* around_call_ = nullptr;  // the variables outside the innermost CALL { }, which its USE may read
+  std::vector<UsedDatabase> written_uses_;  // all of them, whereas the statement loses those of its parts
+  Effects effects_under_use_;               // out_.effects lacks these until the end
+  const Scope* around_call_ = nullptr;      // the variables outside the innermost CALL { }, which its USE may read
   LanguageVersion language_ = LanguageVersion::kCypher5;
   bool only_cypher5_ = false;
   bool inside_transactions_ = false;  // in the query of a CALL { } IN TRANSACTIONS

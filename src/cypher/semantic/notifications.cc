@@ -154,6 +154,9 @@ class Notifier {
       case ClauseKind::kCallProcedure:
         for (const Expr* e : static_cast<const CallProcedureClause&>(c).arguments) expression(e);
         return expression(static_cast<const CallProcedureClause&>(c).where);
+      case ClauseKind::kPart:
+        for (const Expr* e : static_cast<const PartClause&>(c).arguments) expression(e);
+        return;
       case ClauseKind::kCallSubquery: return call(static_cast<const CallSubqueryClause&>(c));
       case ClauseKind::kDelete:
         for (const Expr* e : static_cast<const DeleteClause&>(c).expressions) expression(e);

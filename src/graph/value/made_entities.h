@@ -21,6 +21,11 @@ inline constexpr uint32_t kGraphTagShift = 48;
 inline constexpr uint64_t kMaxForeignGraphs = 0xff00;  // virtual entities and kNoId have higher tags
 constexpr bool is_foreign(uint64_t id) { return (id >> kGraphTagShift) - 1 < kMaxForeignGraphs; }
 constexpr uint64_t untagged(uint64_t id) { return is_foreign(id) ? id & ((uint64_t{1} << kGraphTagShift) - 1) : id; }
+// The id of a node or relationship of any origin, for comparisons and for ResolvedEntity.
+inline uint64_t entity_id(const Value& entity) {
+  GRAFT_CHECK(entity.type() == ValueType::kNode || entity.type() == ValueType::kRelationship);
+  return entity.word();
+}
 inline bool is_foreign(const Value& value) {
   return (value.type() == ValueType::kNode || value.type() == ValueType::kRelationship) && is_foreign(value.word());
 }
@@ -37,7 +42,6 @@ struct MadeEntity {
   Value labels;      // of a node: a list of strings
   Value type;        // a relationship's type, as a string
   NodeId start = kNoId, end = kNoId;
-  std::string element_id() const { return std::to_string(static_cast<int64_t>(id)); }
 };
 
 class MadeEntities {
@@ -59,6 +63,7 @@ class MadeEntities {
   std::optional<uint64_t> add_graph(const std::string& name, ForeignGraph graph) {
     if (const auto known = tags_.find(name); known != tags_.end()) return known->second;
     if (graphs_.size() == kMaxForeignGraphs) return std::nullopt;
+    has_foreign_ids = true;
     graph.tag = (graphs_.size() + 1) << kGraphTagShift;
     return tags_[name] = graphs_.emplace_back(std::move(graph)).tag;
   }
@@ -71,6 +76,9 @@ class MadeEntities {
 
   // The moment of the statement's own graph, if that is a past state and the result may hold other graphs too.
   std::string own_moment;
+  // Whether some value of the statement may have a foreign id. That is also so if a path of a projected graph has such
+  // an integer for a node, which then belongs to no graph.
+  bool has_foreign_ids = false;
 
  private:
   const uint64_t first_;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "env/memory_shortage.h"
 #include "graph/value/date_time_word.h"
+#include "graph/value/made_entities.h"
 #include "graph/value/value_heap.h"
 #include "graph/value/vector.h"
 
@@ -146,11 +147,11 @@ std::string_view Value::as_bytes() const {
 }
 const Map& Value::as_map() const { return heap<Map>(ValueType::kMap); }
 NodeId Value::as_node() const {
-  GRAFT_CHECK(type_ == ValueType::kNode);
+  GRAFT_CHECK(type_ == ValueType::kNode && !is_foreign(bits_));
   return bits_;
 }
 RelationshipId Value::as_relationship() const {
-  GRAFT_CHECK(type_ == ValueType::kRelationship);
+  GRAFT_CHECK(type_ == ValueType::kRelationship && !is_foreign(bits_));
   return bits_;
 }
 const Path& Value::as_path() const { return heap<Path>(ValueType::kPath); }

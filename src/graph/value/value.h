@@ -159,6 +159,7 @@ class Value {  // many methods: a constructor and an accessor for each type
   std::string_view as_bytes() const;
   const List& as_list() const;  // the first call copies the items of a slice: prefer items()
   const Map& as_map() const;
+  // These two also CHECK that the entity is not from another graph. For any entity, see entity_id() in made_entities.h.
   NodeId as_node() const;
   RelationshipId as_relationship() const;
   const Path& as_path() const;

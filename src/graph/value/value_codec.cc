@@ -1,4 +1,5 @@
 #include "base/codec.h"
+#include "graph/value/made_entities.h"
 #include "graph/value/number_array.h"
 #include "graph/value/value.h"
 #include "graph/value/vector.h"
@@ -86,8 +87,8 @@ void put_content(const Value& v, ValueWriter& w) {
     case ValueType::kBytes: return w.bytes(v.as_bytes());
     case ValueType::kList: return put_list(v, w);
     case ValueType::kMap: return put_map(v.as_map(), w);
-    case ValueType::kNode: return w.varint(v.as_node());
-    case ValueType::kRelationship: return w.varint(v.as_relationship());
+    case ValueType::kNode: return w.varint(entity_id(v));
+    case ValueType::kRelationship: return w.varint(entity_id(v));
     case ValueType::kPath: return put_path(v.as_path(), w);
     case ValueType::kDate: return w.zigzag(v.as_date().days);
     case ValueType::kLocalTime: return w.zigzag(v.as_local_time().nanos);

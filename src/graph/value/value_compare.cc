@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/work_meter.h"
+#include "graph/value/made_entities.h"
 #include "graph/value/number_array.h"
 #include "graph/value/value.h"
 #include "graph/value/value_heap.h"
@@ -157,8 +158,8 @@ int order_same_rank(const Value& a, const Value& b) {
     case ValueType::kBytes: return three_way(a.as_bytes(), b.as_bytes());
     case ValueType::kList: return order_lists(a, b);
     case ValueType::kMap: return order_maps(a.as_map(), b.as_map());
-    case ValueType::kNode: return three_way(a.as_node(), b.as_node());
-    case ValueType::kRelationship: return three_way(a.as_relationship(), b.as_relationship());
+    case ValueType::kNode: return three_way(entity_id(a), entity_id(b));
+    case ValueType::kRelationship: return three_way(entity_id(a), entity_id(b));
     case ValueType::kPath: return order_paths(a.as_path(), b.as_path());
     case ValueType::kDate: return three_way(a.as_date().days, b.as_date().days);
     case ValueType::kLocalTime: return three_way(a.as_local_time().nanos, b.as_local_time().nanos);
@@ -396,8 +397,8 @@ uint64_t compute_hash(const Value& v) {
       return h;
     }
     case ValueType::kMap: return hash_map(v.as_map());
-    case ValueType::kNode: return mix(3, v.as_node());
-    case ValueType::kRelationship: return mix(5, v.as_relationship());
+    case ValueType::kNode: return mix(3, entity_id(v));
+    case ValueType::kRelationship: return mix(5, entity_id(v));
     case ValueType::kPath: return hash_path(v.as_path());
     case ValueType::kDate: return mix(17, static_cast<uint64_t>(v.as_date().days));
     case ValueType::kLocalTime: return mix(19, static_cast<uint64_t>(v.as_local_time().nanos));

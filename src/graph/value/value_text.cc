@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "graph/value/calendar.h"
+#include "graph/value/made_entities.h"
 #include "graph/value/value.h"
 #include "graph/value/value_order.h"
 #include "graph/value/vector.h"
@@ -223,8 +224,8 @@ void put(const Value& v, std::string* out) {
     case ValueType::kBytes: return put_bytes(v.as_bytes(), out);
     case ValueType::kList: return put_list(v.items(), out);
     case ValueType::kMap: return put_map(v.as_map(), out);
-    case ValueType::kNode: out->append("(").append(std::to_string(v.as_node())).append(")"); return;
-    case ValueType::kRelationship: out->append("[").append(std::to_string(v.as_relationship())).append("]"); return;
+    case ValueType::kNode: out->append("(").append(std::to_string(entity_id(v))).append(")"); return;
+    case ValueType::kRelationship: out->append("[").append(std::to_string(entity_id(v))).append("]"); return;
     case ValueType::kPath: return put_path(v.as_path(), out);
     case ValueType::kDate: out->append(iso_text(v.as_date())); return;
     case ValueType::kLocalTime: return put_time(v.as_local_time().nanos, out);

@@ -12,6 +12,7 @@
 #include "cypher/query.h"
 #include "env/printable.h"
 #include "graph/read/entity_reader.h"
+#include "graph/read/resolved_entity.h"
 #include "graph/value/calendar.h"
 #include "graph/value/element_id.h"
 #include "graph/value/number_array.h"
@@ -64,8 +65,8 @@ class Encoder {
           write(item);
         }
         return;
-      case ValueType::kNode: return node(v.as_node());
-      case ValueType::kRelationship: return relationship(v.as_relationship());
+      case ValueType::kNode: return node(graph::entity_id(v));
+      case ValueType::kRelationship: return relationship(graph::entity_id(v));
       case ValueType::kPath: return path(v.as_path());
       case ValueType::kPoint: return point(v.as_point());
       case ValueType::kVector: return format_.vectors ? vector(v.as_vector()) : write(graph::vector_as_list(v));
@@ -92,75 +93,39 @@ class Encoder {
     }
   }
 
-  void relationship_header(bool with_ends) { out_.structure_header(with_ends ? 10 : format_.element_ids ? 8 : 5, 'R'); }
-  void end_nodes(graph::NodeId start, graph::NodeId end) {
-    for (const graph::NodeId id : {start, end}) node(id);
+  // Stored entities are written straight from the pages, and only the others through ResolvedEntity.
+  bool is_virtual_or_foreign(uint64_t id) const {
+    return made_ != nullptr && (made_->graph_of(id) != nullptr || made_->find(id) != nullptr);
   }
-
-  const graph::MadeEntity* find_made(uint64_t id) const { return made_ == nullptr ? nullptr : made_->find(id); }
-
-  const graph::ForeignGraph* graph_of(uint64_t id) const { return made_ == nullptr ? nullptr : made_->graph_of(id); }
+  graph::ResolvedEntity resolve(graph::EntityKind kind, uint64_t id) const { return {view_, made_, kind, id}; }
 
   // Drivers merge the entities of a result that have one element id, so an entity of the past gets its moment too.
   std::string element_id(graph::EntityKind kind, uint64_t id) const {
-    if (const graph::MadeEntity* made = find_made(id)) return made->element_id();
-    const graph::ForeignGraph* foreign = graph_of(id);
-    const auto text = kind == graph::EntityKind::kNode ? graph::node_element_id : graph::relationship_element_id;
-    std::string own = text(foreign != nullptr ? foreign->view->database() : database(), graph::untagged(id));
-    if (made_ == nullptr) return own;
-    const std::string& moment = foreign != nullptr ? foreign->moment : made_->own_moment;
-    return moment.empty() ? own : own + "@" + moment;
+    const graph::ResolvedEntity entity = resolve(kind, id);
+    if (made_ == nullptr || entity.is_virtual()) return entity.element_id();
+    const std::string& moment = entity.foreign_graph() != nullptr ? entity.foreign_graph()->moment : made_->own_moment;
+    return moment.empty() ? entity.element_id() : entity.element_id() + "@" + moment;
   }
 
-  // Returns true if the entity belongs to a graph that this encoder does not read, and another encoder has written it.
-  template <class Write, class... More>
-  bool write_foreign(uint64_t id, Write write_entity, const More&... more) {
-    const graph::ForeignGraph* foreign = graph_of(id);
-    if (foreign == nullptr || foreign->view.get() == view_) return false;
-    graph::EntityReader entities(*foreign->view);
-    (Encoder(format_, &entities, made_, &out_).*write_entity)(id, more...);
-    return true;
-  }
-
-  void made_node(const graph::MadeEntity& node) {
-    out_.structure_header(format_.element_ids ? 4 : 3, 'N');
-    out_.integer(static_cast<int64_t>(node.id));
-    write(node.labels);
-    write(node.properties);
-    if (format_.element_ids) out_.string(node.element_id());
-  }
-
-  void made_unbound_relationship(const graph::MadeEntity& r) {
-    out_.structure_header(format_.element_ids ? 4 : 3, 'r');
-    out_.integer(static_cast<int64_t>(r.id));
-    write(r.type);
-    write(r.properties);
-    if (format_.element_ids) out_.string(r.element_id());
-  }
-
-  void made_relationship(const graph::MadeEntity& r) {
-    relationship_header(format_.whole_entities);
-    for (const uint64_t id : {r.id, r.start, r.end}) out_.integer(static_cast<int64_t>(id));
-    write(r.type);
-    write(r.properties);
-    if (!format_.element_ids) return;
-    out_.string(r.element_id());
-    for (const graph::NodeId end : {r.start, r.end}) out_.string(element_id(graph::EntityKind::kNode, end));
-    if (format_.whole_entities) end_nodes(r.start, r.end);
+  void resolved_content(graph::EntityKind kind, uint64_t id) {
+    const graph::ResolvedEntity entity = resolve(kind, id);
+    write(kind == graph::EntityKind::kNode ? entity.labels() : entity.type());
+    write(Value::map(entity.properties()));
   }
 
   void node(graph::NodeId id) {
-    if (const graph::MadeEntity* made = find_made(id)) return made_node(*made);
-    if (write_foreign(id, &Encoder::node)) return;
-    const graph::NodeId own = graph::untagged(id);
-    const bool exists = view_ != nullptr && view_->node_exists(own), marked = format_.whole_entities && !exists;
+    const bool resolved = is_virtual_or_foreign(id);
+    const bool exists = resolved || (view_ != nullptr && view_->node_exists(id));
+    const bool marked = format_.whole_entities && !exists;
     out_.structure_header(marked ? 5 : format_.element_ids ? 4 : 3, 'N');
     out_.integer(static_cast<int64_t>(id));
-    if (exists) {
-      const std::span<const graph::LabelId> labels = entities_->labels(own);
+    if (resolved) {
+      resolved_content(graph::EntityKind::kNode, id);
+    } else if (exists) {
+      const std::span<const graph::LabelId> labels = entities_->labels(id);
       out_.list_header(labels.size());
       for (graph::LabelId label : labels) out_.string(view_->catalog().label_name(label));
-      properties(graph::EntityKind::kNode, own);
+      properties(graph::EntityKind::kNode, id);
     } else {
       out_.list_header(0);
       out_.map_header(0);
@@ -170,28 +135,26 @@ class Encoder {
   }
 
   graph::RelationshipRecord record(graph::RelationshipId id) const {
-    const graph::ForeignGraph* foreign = graph_of(id);
-    if (foreign == nullptr) return view_ == nullptr ? graph::RelationshipRecord{} : view_->relationship(id);
-    const graph::RelationshipRecord r = foreign->view->relationship(graph::untagged(id));
-    return {r.type, r.start | foreign->tag, r.end | foreign->tag};
+    if (is_virtual_or_foreign(id)) return resolve(graph::EntityKind::kRelationship, id).record();
+    return view_ == nullptr ? graph::RelationshipRecord{} : view_->relationship(id);
   }
 
   void type_and_properties(graph::RelationshipId id, const graph::RelationshipRecord& r) {
-    if (r.type == graph::kNoToken) {
+    if (is_virtual_or_foreign(id)) {
+      resolved_content(graph::EntityKind::kRelationship, id);
+    } else if (r.type == graph::kNoToken) {
       out_.string("");
       out_.map_header(0);
     } else {
       out_.string(view_->catalog().type_name(r.type));
-      properties(graph::EntityKind::kRelationship, graph::untagged(id));
+      properties(graph::EntityKind::kRelationship, id);
     }
   }
 
   void relationship(graph::RelationshipId id) {
-    if (const graph::MadeEntity* made = find_made(id)) return made_relationship(*made);
-    if (write_foreign(id, &Encoder::relationship)) return;
     const graph::RelationshipRecord r = record(id);
-    const bool with_ends = format_.whole_entities && r.type != graph::kNoToken;
-    relationship_header(with_ends);
+    const bool with_ends = format_.whole_entities && (r.type != graph::kNoToken || is_virtual_or_foreign(id));
+    out_.structure_header(with_ends ? 10 : format_.element_ids ? 8 : 5, 'R');
     out_.integer(static_cast<int64_t>(id));
     out_.integer(static_cast<int64_t>(r.start));
     out_.integer(static_cast<int64_t>(r.end));
@@ -201,12 +164,12 @@ class Encoder {
       out_.string(element_id(graph::EntityKind::kNode, r.start));
       out_.string(element_id(graph::EntityKind::kNode, r.end));
     }
-    if (with_ends) end_nodes(r.start, r.end);
+    if (!with_ends) return;
+    node(r.start);
+    node(r.end);
   }
 
   void unbound_relationship(graph::RelationshipId id, const graph::RelationshipRecord& r) {
-    if (const graph::MadeEntity* made = find_made(id)) return made_unbound_relationship(*made);
-    if (write_foreign(id, &Encoder::unbound_relationship, r)) return;
     out_.structure_header(format_.element_ids ? 4 : 3, 'r');
     out_.integer(static_cast<int64_t>(id));
     type_and_properties(id, r);
@@ -230,8 +193,7 @@ class Encoder {
     for (size_t i = 0; i < p.relationships.size() && i + 1 < p.nodes.size(); ++i) {
       const auto at = static_cast<int64_t>(index_of(relationship_index, relationships, p.relationships[i]));
       if (records.size() < relationships.size()) records.push_back(record(p.relationships[i]));
-      const graph::MadeEntity* made = find_made(p.relationships[i]);
-      const bool forwards = (made != nullptr ? made->start : records[static_cast<size_t>(at)].start) == p.nodes[i];
+      const bool forwards = records[static_cast<size_t>(at)].start == p.nodes[i];
       walk.push_back(forwards ? at + 1 : -(at + 1));
       walk.push_back(static_cast<int64_t>(index_of(node_index, nodes, p.nodes[i + 1])));
     }
@@ -302,7 +264,6 @@ class Encoder {
   }
 
   const ValueFormat& format_;
-  graph::DatabaseNo database() const { return view_ == nullptr ? 0 : view_->database(); }
 
   graph::EntityReader* entities_;
   const graph::GraphView* view_;

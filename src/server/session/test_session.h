@@ -74,14 +74,14 @@ class FakeExecution final : public cypher::Execution {
 
 class FakeEngine final : public cypher::QueryEngine {
  public:
-  std::variant<Prepared, cypher::QueryError> prepare(std::string_view text, const graph::GraphView&,
-                                                     cypher::Planning*) override {
+  std::variant<Prepared, cypher::QueryError> prepare(std::string_view text, const graph::GraphView&, cypher::Planning*,
+                                                     bool) override {
     for (const char* word : {"ROWS ", "WRITE", "HANG", "FAIL", "EXPLAIN"}) {
       if (text.starts_with(word)) return known_[std::string(text)] = std::make_shared<FakePrepared>(std::string(text));
     }
     return cypher::QueryError{ErrorCode::kSyntax, "bad", {}};
   }
-  Prepared find_prepared(std::string_view text, const graph::GraphView&) override {
+  Prepared find_prepared(std::string_view text, const graph::GraphView&, bool) override {
     const auto found = known_.find(text);
     return found == known_.end() ? nullptr : found->second;
   }

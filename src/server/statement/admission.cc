@@ -59,7 +59,7 @@ Status admit(const StatementSetting& setting, const Statement& statement, const 
   const AuditLog* audit = setting.services->audit;
   if (audit == nullptr) return {};
   const std::optional<AuditEvent> event = audited_as(audit, &query);
-  return event && is_change(*event) ? audit->check_writable(cypher::only_frees_space(query)) : Status();
+  return event && is_change(*event) ? audit->check_writable(query.only_frees_space()) : Status();
 }
 
 Error too_many_transactions(const graph::DatabaseRecord& database) {

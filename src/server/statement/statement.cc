@@ -78,8 +78,10 @@ replication::ReadRequest read_request(const TransactionExtra& extra, bool linear
 
 Result<Prepared> prepare(const StatementSetting& setting, const Statement& statement, const graph::GraphView& view,
                          RunOn role, env::Duration time) {
-  cypher::QueryEngine& engine = setting.engine();
-  if (Prepared known = engine.find_prepared(statement.text, view)) return charged(std::move(known), setting);
+  cypher::QueryEngine& engine = setting.services->engine;
+  const bool entity_parameters = setting.is_stored;
+  if (Prepared known = engine.find_prepared(statement.text, view, entity_parameters))
+    return charged(std::move(known), setting);
   if (role == RunOn::kIo) return Prepared();
   if (!setting.services->quarantine->empty())
     GRAFT_TRY(check_quarantine(setting, cypher::statement_fingerprint(statement.text)));
@@ -87,7 +89,7 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
   const auto planning = std::make_shared<cypher::Planning>(execution_options(setting, statement, view, nullptr, time));
   statement.canceller->attach(planning);
   const absl::Cleanup detach = [&] { statement.canceller->detach(); };
-  auto prepared = engine.prepare(statement.text, view, planning.get());
+  auto prepared = engine.prepare(statement.text, view, planning.get(), entity_parameters);
   if (auto* error = std::get_if<cypher::QueryError>(&prepared)) {
     if (role == RunOn::kControl && error->code == ErrorCode::kTimeout) return Prepared();
     return to_error(*error);

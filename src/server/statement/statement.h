@@ -142,9 +142,6 @@ struct StatementSetting {
   };
   MemoryLimit memory_limit() const;  // of one statement
   bool is_stored = false;            // the statement is a trigger or job, and `user` is its owner
-  cypher::QueryEngine& engine() const {
-    return is_stored ? services->engine.for_entity_parameters() : services->engine;
-  }
   bool must_change_password() const {
     if (is_stored) return false;
     return password_expired || (rights != nullptr && impersonator.empty() && rights->password_change_required());

@@ -120,7 +120,7 @@ std::shared_ptr<cypher::Execution> StatementRunner::start(const graph::GraphView
                                                           cypher::ExecutionOptions options) {
   if (statement_.sources != nullptr) statement_.sources->rewind();
   std::shared_ptr<cypher::Execution> execution =
-      setting_.engine().start(prepared_, view, transaction, std::move(options));
+      setting_.services->engine.start(prepared_, view, transaction, std::move(options));
   statement_.canceller->attach(execution);
   return execution;
 }

@@ -294,3 +294,72 @@ def test_a_computed_first_use_and_foreign_relationships_are_not_silently_misread
         assert run(admin, "north", f"WITH 'south' AS g CALL ({imports}) {{ {inner} }} RETURN price") == [[2]]
     walk = "CALL () { USE south MATCH ()-[r]->() RETURN r } WITH [r] AS rs MATCH (x)-[rs*]->(y) RETURN x"
     assert "another graph" in refusal(admin, "north", walk).message
+
+
+def test_a_part_calls_the_stored_routines_of_its_own_database(admin):
+    for name in "north", "south":
+        run(
+            admin,
+            "system",
+            "CALL apoc.custom.installFunction('place() :: STRING', $t, $db)",
+            t=f"RETURN '{name}'",
+            db=name,
+        )
+    text = "UNWIND ['south', 'north'] AS g CALL () { USE graph.byName(g) RETURN custom.place() AS p } RETURN p"
+    assert run(admin, "north", text) == [["south"], ["north"]]
+    assert "Unknown function" in refusal(admin, "north", text.replace("'south'", "'default'")).message
+
+
+def test_no_routine_fails_a_check_on_an_entity_of_another_graph(admin):
+    """Each routine gets foreign entities, both as they are and behind a virtual relationship."""
+    start = (
+        "CALL () { USE south MATCH p = (n {sku: 1})-[r]->() "
+        "RETURN n, r, p, apoc.create.vRelationship(n, 'V', {n: n, r: r}, n) AS v } "
+    )
+    plain = {"STRING": "'n'", "INTEGER": "1", "FLOAT": "1.0", "NUMBER": "1", "BOOLEAN": "true"}
+    holders = [
+        {"NODE": "n", "RELATIONSHIP": "r", "PATH": "p", "MAP": "{n: n}", "LIST": "[n]", "ANY": "n"},
+        {"NODE": "n", "RELATIONSHIP": "v", "PATH": "p", "MAP": "v", "LIST": "[v]", "ANY": "v"},
+    ]
+    functions = run(admin, "north", "SHOW FUNCTIONS YIELD name, argumentDescription")
+    procedures = run(admin, "north", "SHOW PROCEDURES YIELD name, argumentDescription, returnDescription")
+    calls = [(f"RETURN {name}(@) AS x", inputs) for name, inputs in functions] + [
+        (f"CALL {name}(@) YIELD `{outputs[0]['name']}` AS x RETURN x", inputs)
+        for name, inputs, outputs in procedures
+        if outputs
+    ]
+    answered = 0
+    for call, inputs in calls:
+        types = [re.match(r"\w+", argument["type"])[0] for argument in inputs]
+        for holder in holders if set(types) & (holders[0].keys() - {"MAP"}) else []:
+            arguments = ", ".join((plain | holder).get(name, "null") for name in types)
+            try:
+                run(admin, "north", start + call.replace("@", arguments))
+                answered += 1
+            except neo4j.exceptions.Neo4jError as error:
+                assert "UnknownError" not in error.code, (call, arguments, error.message)
+    assert answered > 100
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "RETURN n IN [n], [n, r] = [n, r], count(DISTINCT n), collect(DISTINCT r)",
+        "RETURN [x IN [n] | COUNT { (x)--() }]",
+        "MATCH (m) WHERE m = n RETURN m",
+        "MATCH (m) WHERE m IN [n] RETURN m",
+        "MATCH q = (n)-[r]->() RETURN q",
+        "MATCH ()-[r]->(), ()-[*1..2]->() RETURN 1",
+        "MATCH (m:Product) RETURN COUNT { (m)-->()<--(n) }",
+        "MATCH q = shortestPath((n)-[*]-(:Shelf)) RETURN q",
+        "SET n.x = 1",
+        "DELETE r",
+        "DETACH DELETE n",
+        "MERGE (n)-[:X]->()",
+    ],
+)
+def test_no_clause_fails_a_check_on_an_entity_of_another_graph(admin, text):
+    try:
+        run(admin, "north", "CALL () { USE north AT 'monday' MATCH (n {sku: 1})-[r]->() RETURN n, r } " + text)
+    except neo4j.exceptions.Neo4jError as error:
+        assert "can only be read" in error.message

@@ -34,6 +34,7 @@ class KeyUse {
         return is_in(foreach.list) || is_in_any(foreach.body);
       }
       case ClauseKind::kCallProcedure: return is_in_any(static_cast<const CallProcedureClause&>(clause).arguments);
+      case ClauseKind::kPart: return is_in_any(static_cast<const PartClause&>(clause).arguments);
       case ClauseKind::kCallSubquery: return is_in_any(static_cast<const CallSubqueryClause&>(clause).query->parts);
       case ClauseKind::kRemove:
       case ClauseKind::kDelete:

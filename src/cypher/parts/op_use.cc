@@ -1,13 +1,15 @@
-#include "cypher/procedures/graph_part.h"
+// The operator Use, which runs a GraphPart for each of its input rows.
 
 #include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
 
+#include "cypher/executor/executor.h"
+#include "cypher/executor/operators.h"
 #include "cypher/functions/foreign_entities.h"
-#include "cypher/procedures/entity_export.h"
-#include "cypher/procedures/part_profile.h"
+#include "cypher/parts/entity_export.h"
+#include "cypher/parts/part_profile.h"
 #include "cypher/procedures/used_database.h"
 #include "cypher/runtime/nested_statement.h"
 #include "cypher/runtime/other_graphs.h"
@@ -78,17 +80,18 @@ NestedStatements::Part start_graph_part(QueryContext& context, const GraphPart& 
       throw_error(ErrorCode::kSemantic,
                   fmt::format("`{}` holds a node, relationship or path, which a subquery on another graph cannot "
                               "import. Import its key or its elementId() instead.",
-                              part.imports[i].substr(1)));
+                              part.imports[i].variable));
     }
-    options.parameters.emplace(options.parameters.begin(), part.imports[i], imports[i]);
+    options.parameters.emplace(options.parameters.begin(), part.imports[i].parameter, imports[i]);
   }
-  return context.options().nested->start_part(context, part.text, other != nullptr ? *other->view : context.view(),
+  return context.options().nested->start_part(context, part, other != nullptr ? *other->view : context.view(),
                                               std::move(options));
 }
 
-class PartRows final : public ProcedureRows {
+// One run of a part.
+class PartRun {
  public:
-  PartRows(QueryContext& context, const GraphPart& part, PartState& state, std::span<const graph::Value> imports)
+  PartRun(QueryContext& context, const GraphPart& part, PartState& state, std::span<const graph::Value> imports)
       : context_(context),
         state_(state),
         graph_(state.graph),
@@ -96,21 +99,31 @@ class PartRows final : public ProcedureRows {
         entities_(context, graph_ == nullptr
                                ? std::nullopt
                                : std::optional(graph::ForeignGraph{graph_->view, graph_->options.moment})),
-        profiles_(part.mode == QueryMode::kProfile) {
-    if (!std::ranges::equal(run_.columns, part.procedure.outputs, {}, {}, &ProcedureOutput::name))
+        profiles_(part.statement.mode == QueryMode::kProfile) {
+    if (run_.columns != part.columns)
       throw_error(ErrorCode::kSemantic, "A subquery has other columns in its own database: begin with CYPHER 25.");
     if (state.running) state.profile.add(*std::exchange(state.running, std::nullopt));
     if (!std::exchange(state.has_run, true)) pass_on_notifications();
   }
 
-  bool next(std::vector<graph::Value>* row) override {
-    while (position_ == batch_.values.size()) {
-      if (done_) return false;
-      pull();
-    }
-    row->resize(batch_.columns);
-    for (graph::Value& value : *row) value = entities_.exported(batch_.values[position_++], batch_.made_entities);
-    return true;
+  bool done() const { return done_; }
+
+  // The next rows, perhaps none, with the ids that their entities have in the statement around the part.
+  RowBatch pull() {
+    Execution& execution = *run_.execution;
+    RowBatch batch;
+    const auto take_rows = [&]() -> Status {
+      GRAFT_TRY_ASSIGN(batch, execution.next(growth_.next(), &done_));
+      return {};
+    };
+    // The statement frees the rows, so run_within() moves their memory from the part's account to the statement's.
+    Status status;
+    context_.run_stoppable([&] { status = execution.run_within(take_rows); },
+                           [&] { execution.cancel(ErrorCode::kCancelled); });
+    unwrap(status);
+    if (profiles_) state_.running = execution.profile();
+    for (graph::Value& value : batch.values) value = entities_.exported(value, batch.made_entities);
+    return batch;
   }
 
  private:
@@ -118,27 +131,9 @@ class PartRows final : public ProcedureRows {
     const ExecutionOptions& options = context_.options();
     if (options.server == nullptr) return;
     for (Notification notification : run_.notifications) {
-      notification.position.reset();  // which lies in the part's own text
+      notification.position.reset();  // the server reports a warning of a run without one
       options.server->warn(options.transaction_number, std::move(notification));
     }
-  }
-
-  // The statement frees the rows, so run_within() moves their memory from the part's account to the statement's.
-  void pull() {
-    constexpr size_t kMostRows = 1024;
-    Execution& execution = *run_.execution;
-    position_ = 0;
-    batch_ = {};
-    const auto take_rows = [&]() -> Status {
-      GRAFT_TRY_ASSIGN(batch_, execution.next(wanted_, &done_));
-      return {};
-    };
-    Status status;
-    context_.run_stoppable([&] { status = execution.run_within(take_rows); },
-                           [&] { execution.cancel(ErrorCode::kCancelled); });
-    unwrap(status);
-    if (profiles_) state_.running = execution.profile();
-    wanted_ = std::min(4 * wanted_, kMostRows);
   }
 
   QueryContext& context_;
@@ -147,36 +142,88 @@ class PartRows final : public ProcedureRows {
   const NestedStatements::Part run_;
   EntityExport entities_;
   const bool profiles_;
-  RowBatch batch_;
-  size_t position_ = 0;
-  size_t wanted_ = 16;  // grows, because a LIMIT outside may need only the first rows
+  BatchGrowth growth_;  // a LIMIT outside may need only the first rows
   bool done_ = false;
+};
+
+class UseOperator final : public Operator {
+ public:
+  UseOperator(Executor& executor, const PlanNode& plan)
+      : Operator(executor, plan),
+        use_(static_cast<const PlanGraphPart&>(plan)),
+        out_(make_batch()),
+        keep_(slots_but(use_.slots)) {
+    for (const Expr* e : use_.arguments) arguments_.push_back(compile_expression(e));
+  }
+
+ private:
+  void start() override {
+    left().open(argument());
+    in_ = nullptr;
+    run_.reset();
+  }
+
+  Batch* next() override {
+    while (true) {
+      if (run_ && run_->done()) run_.reset();
+      if (!run_ && !start_run()) return nullptr;
+      const RowBatch rows = run_->pull();
+      if (rows.values.empty()) continue;
+      out_.clear_all();
+      for (size_t i = 0; i < rows.values.size(); ++i)
+        out_.column(use_.slots[i % rows.columns]).set(static_cast<uint32_t>(i / rows.columns), rows.values[i]);
+      out_.append(*in_, std::vector<uint32_t>(rows.rows(), in_->rows()[position_]), keep_);
+      return &out_;
+    }
+  }
+
+  // Starts the part for the next input row. Returns false if there is none.
+  bool start_run() {
+    if (in_ == nullptr || ++position_ == in_->count()) {
+      in_ = left().pull();
+      position_ = 0;
+      if (in_ == nullptr) return false;
+    }
+    std::vector<graph::Value> values;
+    for (const EvaluatorPtr& e : arguments_) values.push_back(e->eval(frame(*in_, in_->rows()[position_])));
+    context().check();
+    for (const graph::Value& value : values) context().reads(value.heap_bytes());
+    hit();
+    std::span<const graph::Value> imports = values;
+    UsedDatabase used = use_.part->graph;
+    if (used.is_computed) {
+      if (values[0].type() != graph::ValueType::kString) throw_type("String as the name of a graph", values[0]);
+      used.name = values[0].as_string();
+      imports = imports.subspan(1);
+    }
+    PartState& state = state_of_part(context(), *use_.part);
+    if (std::string name = unwrap(used_name(used, context().options().parameters));
+        !state.has_run || name != state.name) {
+      state.graph = open_part_graph(context(), name);
+      state.name = std::move(name);
+    }
+    run_.emplace(context(), *use_.part, state, imports);
+    return true;
+  }
+
+  const PlanGraphPart& use_;
+  Batch out_;
+  const std::vector<Slot> keep_;
+  std::vector<EvaluatorPtr> arguments_;
+  Batch* in_ = nullptr;
+  uint32_t position_ = 0;  // of the input row that run_ belongs to
+  std::optional<PartRun> run_;
 };
 
 }  // namespace
 
-std::unique_ptr<ProcedureRows> call_part(const GraphPart& part, const ProcedureCall& call) {
-  std::span<const graph::Value> arguments = call.arguments;
-  UsedDatabase used = part.graph;
-  if (used.is_computed) {
-    if (arguments[0].type() != graph::ValueType::kString) throw_type("String as the name of a graph", arguments[0]);
-    used.name = arguments[0].as_string();
-    arguments = arguments.subspan(1);
-  }
-  PartState& state = state_of_part(call.query, part);
-  if (std::string name = unwrap(used_name(used, call.query.options().parameters));
-      !state.has_run || name != state.name) {
-    state.graph = open_part_graph(call.query, name);
-    state.name = std::move(name);
-  }
-  return std::make_unique<PartRows>(call.query, part, state, arguments);
-}
+OperatorPtr make_use(Executor& executor, const PlanNode& plan) { return std::make_unique<UseOperator>(executor, plan); }
 
 uint64_t describe_part(QueryContext& context, const GraphPart& part, int64_t* next_id, PlanDescription* description) {
   const PartState& state = state_of_part(context, part);
   PartProfile profile = state.profile;
   if (state.running) profile.add(*state.running);
-  if (part.mode == QueryMode::kExplain) {
+  if (part.statement.mode == QueryMode::kExplain) {
     // Without a name, the part is planned in the statement's own database.
     const Result<std::string> name = used_name(part.graph, context.options().parameters);
     const auto other = name.ok() && !part.graph.is_computed ? open_part_graph(context, *name) : nullptr;

@@ -1,4 +1,4 @@
-#include "cypher/procedures/entity_export.h"
+#include "cypher/parts/entity_export.h"
 
 #include <fmt/format.h>
 
@@ -33,8 +33,8 @@ uint64_t EntityExport::exported_id(uint64_t id, const graph::MadeEntities* made)
 graph::Value EntityExport::exported(const graph::Value& value, const graph::MadeEntities* made) {
   if ((!source_ && made == nullptr) || !holds_entity(value)) return value;
   switch (value.type()) {
-    case graph::ValueType::kNode: return graph::Value::node(exported_id(value.as_node(), made));
-    case graph::ValueType::kRelationship: return graph::Value::relationship(exported_id(value.as_relationship(), made));
+    case graph::ValueType::kNode: return graph::Value::node(exported_id(graph::entity_id(value), made));
+    case graph::ValueType::kRelationship: return graph::Value::relationship(exported_id(graph::entity_id(value), made));
     case graph::ValueType::kPath: {
       graph::Path path = value.as_path();
       for (uint64_t& id : path.nodes) id = exported_id(id, made);

@@ -1,4 +1,4 @@
-#include "cypher/procedures/part_profile.h"
+#include "cypher/parts/part_profile.h"
 
 #include <algorithm>
 
