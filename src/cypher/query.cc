@@ -492,7 +492,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     PlannerOptions options = options_;
     if (corrects && options.shake != 0) options.shake = ~options.shake;  // other random costs give another plan
     auto arena = std::make_shared<Arena>();
-    Statement statement = parse(text, arena.get(), nullptr, default_language(view));
+    Statement statement = parse(text, arena.get(), nullptr, default_language(view), registry.dialect());
     Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, knowledge.sampler));
     return plan_statement(statement, std::move(analysis), arena, registry, view, options, knowledge);
   }
@@ -520,7 +520,8 @@ class Engine final : public QueryEngine, public NestedStatements {
     Arena arena;
     Statement statement;
     std::string shape;
-    statement.used_databases = parse(text, &arena, &shape, default_language(view)).used_databases;
+    statement.used_databases =
+        parse(text, &arena, &shape, default_language(view), procedures_->dialect()).used_databases;
     auto placeholder = std::make_shared<Prepared>(text, plan_again("RETURN 0", view, *procedures_, {}), nullptr,
                                                   std::vector<Notification>(), statement, Analysis(), false, 0, shape);
     placeholder->deferred_error = error.error();
@@ -532,7 +533,7 @@ class Engine final : public QueryEngine, public NestedStatements {
                                       int64_t heap_before = env::thread_heap_bytes()) const {
     auto arena = std::make_shared<Arena>();
     std::string shape;
-    Statement statement = parse(text, arena.get(), &shape, default_language(view));
+    Statement statement = parse(text, arena.get(), &shape, default_language(view), registry.dialect());
     Analysis analysis = analyze(&statement, arena.get(), registry, own_graph_of(view, sampler));
     std::vector<Notification> notifications =
         notifications_of(statement, analysis.slots, view.planning_catalog(), text, registry.dialect());

@@ -104,7 +104,7 @@ std::string malformed_substitute(const std::string& text, const QueryError& erro
   if (!error.position) return std::string(kMaxStatementTokens + 1, '*');
   std::string out = malformed_beginning(text, *error.position);
   try {
-    tokenize(out);
+    tokenize(out, MalformedEscapes::kRefuse);
     return out + "\n'";  // the cut has removed the fault, for instance at a quote in a comment
   } catch (const QueryError&) {
     return out;
@@ -131,6 +131,22 @@ bool is_stray_password(const std::vector<LexToken>& tokens, size_t i) {
   return follows(back, {"password"}) && follows(back + 1, {"set", "plaintext"});
 }
 
+// Whether the text gives no password, and has no other lexical fault than malformed escapes, which a dialect may allow.
+bool only_mentions_passwords(const std::string& text, std::span<const SecretCall> calls) {
+  std::vector<LexToken> tokens;
+  try {
+    tokens = tokenize(text, MalformedEscapes::kKeepAsText);
+  } catch (const QueryError&) {
+    return false;
+  }
+  PasswordFinder finder(calls);
+  bool gives_password = false;
+  for (size_t i = 0; i < tokens.size(); ++i)
+    gives_password |= finder.is_secret(tokens[i]) || is_stray_password(tokens, i);
+  for (LexToken& token : tokens) wipe(&token.value);
+  return !gives_password && !finder.found();
+}
+
 }  // namespace
 
 bool WordSearch::is_in(std::string_view text) const {
@@ -149,8 +165,9 @@ bool take_secrets(std::string* text, std::vector<std::pair<std::string, graph::V
   std::vector<LexToken> tokens;
   std::string out;
   try {
-    tokens = tokenize(*text);
+    tokens = tokenize(*text, MalformedEscapes::kRefuse);
   } catch (const QueryError& error) {
+    if (only_mentions_passwords(*text, calls)) return false;
     out = malformed_substitute(*text, error);
     wipe(text);
     *text = std::move(out);

@@ -38,7 +38,7 @@ std::string without_question_marks(std::string_view signature) {
 class SignatureParser {
  public:
   SignatureParser(QueryContext& context, std::string_view text)
-      : context_(context), text_(without_question_marks(text)), tokens_(tokenize(text_)) {}
+      : context_(context), text_(without_question_marks(text)), tokens_(tokenize(text_, MalformedEscapes::kRefuse)) {}
 
   CustomSignature parse(bool is_function) {
     CustomSignature signature{.name = name()};

@@ -15,7 +15,7 @@ namespace {
 
 class Lexer {
  public:
-  explicit Lexer(std::string_view text) : text_(text) {}
+  Lexer(std::string_view text, MalformedEscapes escapes) : text_(text), escapes_(escapes) {}
 
   std::vector<LexToken> run() {
     std::vector<LexToken> out;
@@ -182,11 +182,16 @@ class Lexer {
     return std::from_chars(hex, hex + 4, unit, 16).ptr == hex + 4 ? unit : -1;
   }
 
+  bool is_at_escaped_character() const {
+    const int32_t unit = escaped_unit(0);
+    return unit >= 0 && !U16_IS_TRAIL(unit) && (!U16_IS_LEAD(unit) || U16_IS_TRAIL(escaped_unit(6)));
+  }
+
   // Unlike in Neo4j, an escaped backtick never ends the name. Clients that quote names only by doubling their backticks
   // would otherwise be open to injection.
   bool scan_escape_in_name(std::string* out) {
+    if (!is_at_escaped_character()) return false;
     const int32_t unit = escaped_unit(0);
-    if (unit < 0 || U16_IS_TRAIL(unit) || (U16_IS_LEAD(unit) && !U16_IS_TRAIL(escaped_unit(6)))) return false;
     advance();
     scan_unicode_escape(out, at_);
     if (unit == '`' && escaped_unit(0) == '`') advance_by(6);
@@ -291,8 +296,9 @@ class Lexer {
     constexpr size_t kUnicodeEscapeBytes = 6;
     const Position start = at_;
     const bool is_encoded = escaped_unit(0) == '\\';
+    const bool decodes = escapes_ == MalformedEscapes::kRefuse || is_at_escaped_character();
     advance_by(is_encoded ? kUnicodeEscapeBytes : 1);
-    if (!is_encoded && peek() == 'u') return scan_unicode_escape(out, start);
+    if (!is_encoded && peek() == 'u' && decodes) return scan_unicode_escape(out, start);
     const int32_t unit = is_encoded ? escaped_unit(0) : -1;
     const bool is_letter_encoded = unit >= 0 && unit < 0x80;
     const size_t found = kLetters.find(is_letter_encoded ? static_cast<char>(unit) : peek());
@@ -385,6 +391,7 @@ class Lexer {
   };
 
   std::string_view text_;
+  const MalformedEscapes escapes_;
   size_t byte_ = 0;
   Position at_;
   std::vector<int> open_;
@@ -393,7 +400,7 @@ class Lexer {
 
 }  // namespace
 
-std::vector<LexToken> tokenize(std::string_view text) { return Lexer(text).run(); }
+std::vector<LexToken> tokenize(std::string_view text, MalformedEscapes escapes) { return Lexer(text, escapes).run(); }
 
 size_t after_characters(std::string_view text, size_t at, uint32_t count) {
   for (; count > 0 && at < text.size(); --count) {

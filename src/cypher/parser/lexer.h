@@ -1,7 +1,7 @@
 #pragma once
 
 // Splits query text into tokens with their positions. Throws QueryError (kSyntax) for a stray character, an unclosed
-// string or comment, and a malformed number or escape.
+// string or comment, a malformed number, and on request a malformed escape.
 
 #include <string>
 #include <string_view>
@@ -43,8 +43,12 @@ struct LexToken {
 // position.
 inline constexpr size_t kMaxStatementTokens = 1'000'000;
 
+// What a \u in a string means if it denotes no character. The choice never changes where a token ends, so callers that
+// only look for words or cut a text into statements keep such escapes, and leave the decision to the parser.
+enum class MalformedEscapes : uint8_t { kKeepAsText, kRefuse };
+
 // The last token is kEnd. `text` must be valid UTF-8 (else an error) and outlive the tokens.
-std::vector<LexToken> tokenize(std::string_view text);
+std::vector<LexToken> tokenize(std::string_view text, MalformedEscapes escapes = MalformedEscapes::kKeepAsText);
 
 // The byte offset `count` UTF-8 characters after byte `at`, or the end of the text.
 size_t after_characters(std::string_view text, size_t at, uint32_t count);

@@ -167,11 +167,13 @@ Parser::Depth::Depth(Parser* p) : parser(p) {
   }
 }
 
-Statement parse(std::string_view text, Arena* arena, std::string* shape, LanguageVersion language) {
+Statement parse(std::string_view text, Arena* arena, std::string* shape, LanguageVersion language, Dialect dialect) {
   constexpr size_t kMaxBytes = size_t{64} << 20;
   if (text.size() > kMaxBytes)
     throw QueryError{ErrorCode::kSyntax, "The query text is too long: more than 64 MiB", std::nullopt};
-  Parser parser(text, arena, language);
+  // TuGraph takes any backslash, so its applications paste whole documents into their statements.
+  Parser parser(text, arena, language,
+                dialect == Dialect::kTuGraph ? MalformedEscapes::kKeepAsText : MalformedEscapes::kRefuse);
   Statement statement = parser.run();
   if (shape != nullptr) *shape = shape_of(text, parser.all_tokens(), [](const LexToken&) { return false; });
   return statement;

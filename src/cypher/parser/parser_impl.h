@@ -23,8 +23,8 @@ namespace graft::cypher {
 
 class Parser {
  public:
-  Parser(std::string_view text, Arena* arena, LanguageVersion language = LanguageVersion::kCypher5)
-      : text_(text), arena_(arena), tokens_(tokenize(text)), language_(language) {}
+  Parser(std::string_view text, Arena* arena, LanguageVersion language, MalformedEscapes escapes)
+      : text_(text), arena_(arena), tokens_(tokenize(text, escapes)), language_(language) {}
   Statement run();
   const std::vector<LexToken>& all_tokens() const { return tokens_; }
 
