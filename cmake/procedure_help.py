@@ -5,6 +5,7 @@ A section of a help.ini describes the procedure that its title names, with these
   procedures = a.{b,c}.* !a.b.x   The section describes these procedures instead, and its title is a heading.
   example = CALL ...              tests/drivers/test_procedure_help.py runs the examples in the file's order.
   given = ...; ...                That test runs these statements first. Their columns become parameters.
+  error = WORDS                   The procedure always fails. That test expects these words in the error.
   ARGUMENT.KEY = DEFAULT | TEXT   A key of a map. Without ARGUMENT, the map is the procedure's last one. The KEY `*` stands
                                   for keys that the caller chooses. `DEFAULT |` is optional, and may be `required |`.
 
@@ -60,7 +61,7 @@ def initializer(title: str, section: dict[str, str]) -> str:
         if "." in entry:
             default, _, meaning = " ".join(text.split()).rpartition(" | ")
             keys.append("{" + literals(*entry.split(".", 1), default, meaning) + "}")
-        elif entry not in ("procedures", "example", "given"):
+        elif entry not in ("procedures", "example", "given", "error"):
             sys.exit(f"[{title}] has the unknown entry '{entry}'. Write a key of a map as '.{entry}'.")
     patterns = ", ".join(map(json.dumps, patterns_of(title, section)))
     return f"    {{{literals(title, section.get('example', ''))}, {{{patterns}}}, {{{', '.join(keys)}}}}},\n"

@@ -7,8 +7,8 @@ namespace graft::cypher {
 
 void add_tugraph_library(ProcedureRegistry& registry, const std::shared_ptr<VectorIndexes>& indexes) {
   for (const auto add : {add_algorithm_procedures, add_allowed_host_procedures, add_alteration_procedures,
-                         add_catalog_procedures, add_graph_procedures, add_schema_procedures, add_security_procedures,
-                         add_task_procedures, add_tugraph_procedures, add_upsert_procedures})
+                         add_catalog_procedures, add_graph_procedures, add_plugin_procedures, add_schema_procedures,
+                         add_security_procedures, add_task_procedures, add_tugraph_procedures, add_upsert_procedures})
     add(registry);
   add_vertex_vector_procedures(registry, indexes);
   for (const char* name : {"db.createVertexLabel", "db.createEdgeLabel", "db.createLabel", "db.alterLabelAddFields",

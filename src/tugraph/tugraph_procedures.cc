@@ -50,10 +50,6 @@ nlohmann::json tugraph_json(const Value& value) {
   }
 }
 
-Value tugraph_json_text(const Value& value) {
-  return Value::string(tugraph_json(value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
-}
-
 class RowsWithJsonText final : public ProcedureRows {
  public:
   explicit RowsWithJsonText(std::unique_ptr<ProcedureRows> rows) : rows_(std::move(rows)) {}
@@ -166,6 +162,10 @@ void add_tugraph_procedures(ProcedureRegistry& r) {
   r.add_reading("db.warmup", {}, {{"time_used", "STRING"}},
                 "Returns at once: a server reads its pages into memory when it starts.",
                 [](const ProcedureCall&) { return make_rows({{Value::string("0")}}); });
+}
+
+Value tugraph_json_text(const Value& value) {
+  return Value::string(tugraph_json(value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 Dialect dialect_of(const ProcedureCall& call) { return call.query.options().procedures->dialect(); }

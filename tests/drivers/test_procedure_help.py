@@ -42,6 +42,10 @@ def test_own_procedures_have_examples_and_all_maps_have_keys(procedures):
 
 def run_example(cluster, section, parameters):
     example = section["example"]
+    if "error" in section:
+        with pytest.raises(neo4j.exceptions.ClientError, match=section["error"]):
+            cluster.leader().write(example, parameters)
+        return
     with cluster.servers[1].driver() as driver, driver.session() as session, driver.session() as other:
         for statement in filter(None, section.get("given", "").split(";")):
             for row in session.run(statement).data():
