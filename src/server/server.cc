@@ -454,13 +454,18 @@ HttpServices Server::http_services(const Site& site) {
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
       http_forwarder_);
+  RestApi& rest_api = rest_api_.emplace(
+      query_api.services(), doors_.random, uint64_t{config_.query_memory_mb} << 20,
+      [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
+      [this](const std::string& user) { return user_state(replica_->applied().version, user, config_.disable_auth); });
   return {roles_.io,
           doors_.clock,
           &memory_->requests,
           [&site](const env::HttpReader& request, const BaseUrl& base) { return site.answer(request, base); },
-          [this, &query_api](const env::HttpReader& request, HttpReply& reply) {
+          [this, &query_api, &rest_api](const env::HttpReader& request, HttpReply& reply) {
             health_polls_.note_request(reply.peer(), request.path(), doors_.clock.monotonic());
-            return query_api.respond(request, reply);
+            std::shared_ptr<HttpResponder> responder = query_api.respond(request, reply);
+            return responder != nullptr ? responder : rest_api.respond(request, reply);
           },
           {address, config_.advertised_http_address.empty() ? env::Address() : advertised_http(config_)}};
 }

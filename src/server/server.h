@@ -30,6 +30,7 @@
 #include "server/config/config.h"
 #include "server/http/health_polls.h"
 #include "server/http/query_api.h"
+#include "server/http/rest_api.h"
 #include "server/http/site.h"
 #include "server/memory_watch.h"
 #include "server/stall_watch.h"
@@ -185,6 +186,7 @@ class Server {
   std::optional<Site> site_;
   std::shared_ptr<HttpForwarder> http_forwarder_;
   std::optional<QueryApi> query_api_;
+  std::optional<RestApi> rest_api_;
   std::unique_ptr<HttpServer> http_;
   std::atomic<HttpServer*> http_clients_{nullptr};  // http_ once it is serving, for forwarded requests
   bool closing_connections_ = false;                // first io role only

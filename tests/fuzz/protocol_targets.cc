@@ -1,4 +1,4 @@
-// Fuzz targets for clients' input: Bolt with PackStream, HTTP with the Query API's JSON, and WebSocket.
+// Fuzz targets for clients' input: Bolt with PackStream, HTTP with the JSON of its APIs, and WebSocket.
 
 #include <netinet/in.h>
 #include <poll.h>
@@ -10,6 +10,8 @@
 #include "server/http/origin.h"
 #include "server/http/query_api.h"
 #include "server/http/query_request.h"
+#include "server/http/rest_api.h"
+#include "server/http/rest_request.h"
 #include "server/session/test_conversations.h"
 #include "target.h"
 
@@ -55,6 +57,12 @@ class BoltTarget final : public Target, server::BoltConversations {
 void read_json_request(std::string_view body, server::JsonForm form) {
   const Result<server::QueryRequest> request = server::read_query_request(body, form, "default", 10'000);
   EXPECT_TRUE(request.ok() || !request.error().message.empty());
+  if (form != server::JsonForm::kPlain) return;
+  static_cast<void>(server::read_rest_login(body));
+  for (const char* path : {"/cypher", "/db/a/cpp_plugin", "/db/a/cpp_plugin/wcc"}) {
+    const auto query = server::read_rest_query(**server::read_rest_route("POST", path), body, 10'000);
+    EXPECT_TRUE(query.ok() || query.error().code == ErrorCode::kRequestInvalid);
+  }
 }
 
 class BodyReader final : public server::HttpResponder {
@@ -80,6 +88,8 @@ class HttpTarget final : public Target {
                        "Expect: 100-continue\r\nContent-Length: 24\r\n\r\n{\"statement\":\"RETURN 1\"}"),
         with_choice(3, "POST / HTTP/1.1\r\nAuthorization: Bearer abc\r\nTransfer-Encoding: chunked\r\n\r\n"
                        "1;x=y\r\n{\r\n1\r\n}\r\n0\r\nTrailer: t\r\n\r\n"),
+        with_choice(0, R"({"graph": "a", "script": "RETURN $a", "timeout": 0.5, "parameters": {"$a": [1]}})"),
+        with_choice(0, R"({"name": "wcc", "data": "{}", "timeout": 1, "user": "a", "password": "b"})"),
         with_choice(0, R"({"statement": "RETURN $a", "parameters": {"a": [1, 2.5e3, null, "\u00e9", {"b": true}]},
                            "includeCounters": true, "accessMode": "READ", "bookmarks": ["graft:c:1:4"],
                            "impersonatedUser": "ann", "maxExecutionTime": 5, "txMetadata": {"k": 1}})")};
@@ -120,7 +130,7 @@ class HttpTarget final : public Target {
   }
 };
 
-// A connection's bytes, through the Query API's path and headers up to the login, which never succeeds.
+// A connection's bytes, through the paths and headers of the Query API and of TuGraph's REST calls up to the login, which never succeeds.
 class QueryApiTarget final : public Target, server::SessionTest {
  public:
   QueryApiTarget() {
@@ -142,18 +152,27 @@ class QueryApiTarget final : public Target, server::SessionTest {
             "{{\"statement\":\"ROWS 1\"}}", start, login));
       }
     }
+    for (const char* start : {"POST /login", "POST /cypher", "GET /info/ha_state", "DELETE /db/%C3%A9/python_plugin/a",
+                              "PUT /db/a/node/1"}) {
+      inputs.push_back(fmt::format("{} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer abc\r\nContent-Length: 27\r\n\r\n"
+                                   "{{\"user\":\"a\",\"password\":\"b\"}}", start));
+    }
     return inputs;
   }
 
   void run(std::string_view input) override {
-    const server::HttpServices services{io_, clock_, nullptr, [](const auto&...) { return server::HttpAnswer{}; },
-                                        std::bind_front(&server::QueryApi::respond, &api_)};
+    const auto respond = [this](const env::HttpReader& request, server::HttpReply& reply) {
+      std::shared_ptr<server::HttpResponder> responder = api_.respond(request, reply);
+      return responder != nullptr ? responder : rest_.respond(request, reply);
+    };
+    const server::HttpServices services{io_, clock_, nullptr, [](const auto&...) { return server::HttpAnswer{}; }, respond};
     const auto wire = std::make_shared<FakeConnection>();
     const auto connection =
         std::make_shared<server::HttpConnection>(wire, std::make_shared<server::HttpServices>(services), [] {});
     connection->on_data(input);
     settle();
     EXPECT_FALSE(wire->sent.starts_with("HTTP/1.1 202"));
+    EXPECT_FALSE(wire->sent.contains(R"({"jwt":)"));
     connection->on_closed({});
     clock_.now += std::chrono::minutes(1);
     settle();
@@ -166,6 +185,9 @@ class QueryApiTarget final : public Target, server::SessionTest {
         return std::make_shared<server::Session>(services_, std::move(connection), ++sessions_);
       },
       [](std::string_view origin, std::string_view host) { return server::check_origin(origin, host, {"a"}); }};
+  const server::RestApi rest_{api_.services(), random_, 0,
+                              [](std::string_view origin, std::string_view host) { return server::check_origin(origin, host, {"a"}); },
+                              [](const std::string&) { return server::UserState(); }};
 };
 
 // Sends the input over one connection to an echoing listener in this process. The listener must close the connection

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "server/http/rest_api.h"
+
 namespace graft::server {
 namespace {
 
@@ -136,7 +138,9 @@ void HttpConnection::start_answer() {
 }
 
 void HttpConnection::refuse() {
-  const HttpAnswer answer{reader_.refusal(), "text/plain; charset=utf-8", refusal_text(reader_.refusal())};
+  const std::string text = refusal_text(reader_.refusal());
+  const HttpAnswer answer =
+      rest_refusal(reader_, text).value_or(HttpAnswer{reader_.refusal(), "text/plain; charset=utf-8", text});
   connection_->send(head_of(answer, false, length_of(answer)) + answer.body);
   close();
 }

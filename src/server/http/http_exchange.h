@@ -75,4 +75,11 @@ class HttpResponder {
   virtual bool is_logging_in() const { return false; }
 };
 
+// A responder for a request that has already been answered.
+class Answered final : public HttpResponder {
+ public:
+  void on_body(Result<std::string>) override {}
+  void on_sent() override {}
+};
+
 }  // namespace graft::server

@@ -14,13 +14,6 @@
 namespace graft::server {
 namespace {
 
-// A responder for a request that has already been answered.
-class Answered final : public HttpResponder {
- public:
-  void on_body(Result<std::string>) override {}
-  void on_sent() override {}
-};
-
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
   for (size_t end = 0; end != std::string_view::npos;) {
@@ -117,6 +110,17 @@ HttpAnswer preflight(std::string_view methods) {
 }
 
 }  // namespace
+
+std::optional<std::vector<std::string>> path_segments(std::string_view path) {
+  std::vector<std::string> segments;
+  for (const std::string_view part : split(path, '/')) {
+    if (part.empty()) continue;
+    std::optional<std::string> segment = decoded_segment(part);
+    if (!segment) return std::nullopt;
+    segments.push_back(*std::move(segment));
+  }
+  return segments;
+}
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
                    cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,

@@ -4,8 +4,10 @@
 // /db/{database}/tx. docs/develop/http.md documents them; openapi.json is the machine-readable specification.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "env/http_reader.h"
 #include "env/origin_check.h"
@@ -18,6 +20,9 @@ namespace graft::server {
 
 extern const std::string_view kOpenApi;  // openapi.json
 
+// The non-empty segments of a path, with their escapes decoded. Nothing: a segment is not UTF-8.
+std::optional<std::vector<std::string>> path_segments(std::string_view path);
+
 class QueryApi {
  public:
   // address: of this member's HTTP port. The roles outlive the API. accept: see LocalBoltClient.
@@ -27,6 +32,7 @@ class QueryApi {
 
   // Null: the request is not for this API. Io role.
   std::shared_ptr<HttpResponder> respond(const env::HttpReader& request, HttpReply& reply) const;
+  const QueryApiServices& services() const { return services_; }
 
  private:
   std::shared_ptr<HttpResponder> run_or_forward(QueryHead head, const env::HttpReader& request, HttpReply& reply) const;

@@ -2,13 +2,13 @@
 
 #include <absl/strings/match.h>
 #include <absl/time/time.h>
-#include <openssl/sha.h>
 
 #include <utility>
 
 #include "base/secret.h"
 #include "server/audit/iso_time.h"
 #include "server/bolt/driver_traits.h"
+#include "server/http/http_session.h"
 #include "server/http/transactional_response.h"
 #include "server/statement/statement.h"
 
@@ -17,17 +17,8 @@ namespace {
 
 using graph::Value;
 
-constexpr size_t kShortBody = 16 << 10;     // longer ones are read on a worker
-constexpr size_t kShortAnswers = 16 << 10;  // longer ones are converted on a worker
-constexpr size_t kHeldBack = 64 << 10;      // a shorter response is sent whole, with the status that fits
+constexpr size_t kHeldBack = 64 << 10;  // a shorter response is sent whole, with the status that fits
 constexpr size_t kMaxUnsentJson = 256 << 10;
-
-std::string digest(const std::string& text) {
-  std::string sum(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-         reinterpret_cast<unsigned char*>(sum.data()));
-  return sum;
-}
 
 std::string http_date(env::Duration wall) {
   return absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", absl::UnixEpoch() + absl::FromChrono(wall), absl::UTCTimeZone());
@@ -55,7 +46,7 @@ std::string_view text_in(const graph::Map& map, std::string_view key) {
 QueryExchange::QueryExchange(const QueryApiServices& services, QueryHead head, HttpReply& reply)
     : services_(services),
       head_(std::move(head)),
-      login_(digest(head_.authorization) + (head_.is_transactional() ? 't' : 'q')),
+      login_(sha256_digest(head_.authorization) + (head_.is_transactional() ? 't' : 'q')),
       reply_(reply),
       response_(head_.is_transactional() ? std::make_shared<TransactionalResponse>(head_.database_url, services.memory)
                                          : std::make_shared<QueryResponse>(head_.response, services.memory)) {}
@@ -79,12 +70,8 @@ void QueryExchange::log_in() {
   by_token_ = text_in(*login, "scheme") == "bearer";
   client_ = std::make_unique<LocalBoltClient>(services_.io, services_.accept, reply_.peer(), head_.web);
   listen();
-  ask(Step::kHello, "HELLO",
-      {Value::map(
-          {{"user_agent", Value::string(head_.user_agent)},
-           {"bolt_agent", Value::map({{"product", Value::string(head_.is_transactional() ? kTransactionalApiProduct
-                                                                                         : kQueryApiProduct)}})},
-           {"patch_bolt", Value::list({Value::string(kVectorPatch)})}})});
+  ask_encoded(Step::kHello,
+              http_hello(head_.user_agent, head_.is_transactional() ? kTransactionalApiProduct : kQueryApiProduct));
   ask(Step::kLogon, "LOGON", {Value::map(*login)});
 }
 
@@ -148,12 +135,9 @@ void QueryExchange::on_body(Result<std::string> body) {
 
 Result<QueryExchange::Messages> QueryExchange::translate(std::string_view body, const QueryHead& head,
                                                          cypher::MemoryPool* pool) {
-  constexpr size_t kUnchargedValues = 4 << 20, kBytesPerValue = 64;
-  const size_t most_values = 1 + std::ranges::count_if(body, [](char c) { return c == ',' || c == '[' || c == '{'; });
   cypher::MemoryShare memory(pool);
-  const bool has_room = most_values > kUnchargedValues && memory.resize(most_values * kBytesPerValue);
   GRAFT_TRY_ASSIGN(QueryRequest request,
-                   read_query_request(body, head.body, head.route.database, has_room ? most_values : kUnchargedValues));
+                   read_query_request(body, head.body, head.route.database, reserve_json_values(body, &memory)));
   if (!head.idempotency_key.empty()) GRAFT_TRY(add_idempotency_key(head.idempotency_key, &request));
   GRAFT_TRY(add_transaction_headers(head.access_mode, head.bookmarks, head.time_limit_ms, &request));
   // A single statement is an auto-commit one, so it may have CALL { } IN TRANSACTIONS.

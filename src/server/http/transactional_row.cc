@@ -7,53 +7,10 @@
 #include <vector>
 
 #include "graph/value/json_text.h"
+#include "server/http/packed_entity.h"
 
 namespace graft::server {
 namespace {
-
-// A node or relationship in a RECORD. The PackReaders are positioned at the corresponding fields.
-struct PackedEntity {
-  bool is_node = true, deleted = false;
-  int64_t id = 0, start = 0, end = 0;
-  std::string_view element_id{}, start_element_id{}, end_element_id{};
-  PackReader names{"\x90"}, properties{"\xA0"};  // the labels or the type; at first an empty list and an empty map
-  std::vector<PackedEntity> ends{};
-};
-
-// The further fields of ValueFormat::whole_entities are missing if a member of an older release ran the statement.
-PackedEntity read_entity(const PackItem& head, PackReader* in) {
-  PackedEntity e{.is_node = head.tag == 'N', .id = in->next().integer};
-  if (head.tag == 'R') e.start = in->next().integer, e.end = in->next().integer;
-  for (PackReader* field : {&e.names, &e.properties}) {
-    *field = *in;
-    skip_value(in);
-  }
-  e.element_id = in->next().text;
-  if (head.tag == 'R') e.start_element_id = in->next().text, e.end_element_id = in->next().text;
-  e.deleted = e.is_node ? head.size > 4 && in->next().boolean : PackReader(e.names).next().text.empty();
-  for (uint32_t field = 8; field < head.size; ++field) e.ends.push_back(read_entity(in->next(), in));
-  return e;
-}
-
-// Returns a path's nodes and relationships in alternation, or an empty vector if an index is out of range.
-std::vector<PackedEntity> read_walk(PackReader* in) {
-  std::vector<PackedEntity> nodes, relationships;
-  for (auto* parts : {&nodes, &relationships})
-    for (uint32_t left = in->next().size; left > 0; --left) parts->push_back(read_entity(in->next(), in));
-  if (nodes.empty()) return {};
-  std::vector<PackedEntity> walk = {nodes[0]};
-  for (uint32_t left = in->next().size / 2; left > 0; --left) {
-    const int64_t step = in->next().integer;
-    const auto link = static_cast<size_t>(step > 0 ? step - 1 : ~step), to = static_cast<size_t>(in->next().integer);
-    if (link >= relationships.size() || to >= nodes.size()) return {};
-    const PackedEntity &start = step > 0 ? walk.back() : nodes[to], &end = step > 0 ? nodes[to] : walk.back();
-    PackedEntity r = relationships[link];
-    r.start = start.id, r.start_element_id = start.element_id;
-    r.end = end.id, r.end_element_id = end.element_id;
-    walk.insert(walk.end(), {r, nodes[to]});
-  }
-  return walk;
-}
 
 // Each format is one pass over the record.
 class TransactionalRow {

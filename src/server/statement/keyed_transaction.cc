@@ -128,16 +128,10 @@ class CommitReceipts {
 Status admit_with_key(const cypher::PreparedQuery& query, bool alone) {
   const cypher::Effects effects = query.effects();
   if (query.mode() == cypher::QueryMode::kExplain) return {};
-  if (effects.changes_records() || effects.has(cypher::Effect::kChangesSchema)) {
-    return Error{ErrorCode::kUnsupported,
-                 "A change of the schema, of users or of databases cannot have an idempotency key: leave the key out, "
-                 "and use IF NOT EXISTS or IF EXISTS."};
-  }
-  if (alone && (query.commits_in_batches() || (query.is_server_call() && query.type() != cypher::QueryType::kRead))) {
-    return Error{ErrorCode::kUnsupported,
-                 "A statement that commits in batches cannot have an idempotency key: send each batch as a transaction "
-                 "with a key of its own."};
-  }
+  if (effects.changes_records() || effects.has(cypher::Effect::kChangesSchema))
+    return Error{ErrorCode::kUnsupported, std::string(kCommandRefusesKey)};
+  if (alone && (query.commits_in_batches() || (query.is_server_call() && query.type() != cypher::QueryType::kRead)))
+    return Error{ErrorCode::kUnsupported, std::string(kBatchesRefuseKey)};
   return {};
 }
 

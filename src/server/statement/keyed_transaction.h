@@ -15,6 +15,16 @@
 
 namespace graft::server {
 
+// The messages of admit_with_key(). A statement that is refused with one of them has not begun to run.
+inline constexpr std::string_view kCommandRefusesKey =
+    "A change of the schema, of users or of databases cannot have an idempotency key: leave the key out, and use IF "
+    "NOT "
+    "EXISTS or IF EXISTS.";
+inline constexpr std::string_view kBatchesRefuseKey =
+    "A statement that commits in batches cannot have an idempotency key: send each batch as a transaction with a key "
+    "of "
+    "its own.";
+
 // Rejects statements that do not support an idempotency key. `alone` is true in an auto-commit transaction.
 Status admit_with_key(const cypher::PreparedQuery& query, bool alone);
 

@@ -1,6 +1,7 @@
 #include "server/transaction/autocommit_statement.h"
 
 #include "server/cluster/member_wait.h"
+#include "server/statement/keyed_transaction.h"
 #include "server/statement/orphan_watch.h"
 #include "server/statement/refusals.h"
 #include "server/statement/server_call.h"
@@ -167,6 +168,9 @@ void AutocommitStatement::finish(Status status) {
   if (result_ != nullptr) result_->keep_charge(std::move(statement_.memory));
   if (status.ok() && last_before_copy_) warn_of_copied_orphans(setting_, statement_, *last_before_copy_);
   if (audited_) audited_->discard();
+  // TuGraph's REST calls offer a key to every statement. The attempt that follows without the key is the audited one.
+  if (!status.ok() && status.error().message == kCommandRefusesKey && !extra_.idempotency_key.empty())
+    return done(std::move(status));
   if (services_.audit == nullptr || !runner_.is_audited_change()) {
     runner_.audit(status);
     return done(std::move(status));
