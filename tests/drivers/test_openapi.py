@@ -18,6 +18,10 @@ config = schemathesis.Config.from_dict(
             "ignored_auth": {"enabled": False},
             "positive_data_acceptance": {"enabled": False},  # no schema can say which texts are Cypher, or bookmarks
         },
+        # The transactional API reports a malformed body in its list `errors`, with the status 200.
+        "operations": [
+            {"include-path-regex": r"^/db/\{database\}/tx", "checks": {"negative_data_rejection": {"enabled": False}}}
+        ],
     }
 )
 schema = schemathesis.openapi.from_path(FILE, config=config)
