@@ -20,7 +20,7 @@ ALLOWED = {
     "cypher": {"base", "env", "storage", "graph", "algorithms"},
     "apoc": {"base", "env", "storage", "graph", "cypher"},
     "gds": {"base", "env", "storage", "graph", "algorithms", "cypher"},
-    "tugraph": {"base", "env", "storage", "graph", "cypher", "gds"},
+    "tugraph": {"base", "env", "storage", "graph", "algorithms", "cypher", "gds"},
     "libraries": {"base", "env", "storage", "graph", "cypher", "apoc", "gds", "tugraph"},
     "tables": {"base", "env", "graph", "cypher"},
     "server": {"base", "env", "storage", "graph", "raft", "replication", "backup", "cypher", "libraries", "tables"},
