@@ -120,8 +120,9 @@ void RestExchange::read_login_replies() {
     const Result<BoltReply> reply = BoltReply::decode(message);
     if (!reply.ok()) return fail(reply.error());
     if (reply->tag != ReplyTag::kSuccess) {
-      if (reply->status() == neo4j_status(ErrorCode::kUnauthorized))
-        services_->tokens.revoke(route_.kind == Kind::kLogin ? "" : token_.view());
+      // Otherwise each further request would count as a wrong password.
+      if (route_.kind != Kind::kLogin && reply->status() == neo4j_status(ErrorCode::kUnauthorized))
+        services_->tokens.revoke(token_.view());
       return fail(reply->error());
     }
     if (--awaited_replies_ == 0) return logged_in();

@@ -51,7 +51,7 @@ class TuGraphJsonWriter {
     for (uint32_t i = 0; i < head.size && out_.size() <= max_bytes_; ++i) {
       if (i > 0) out_ += ',';
       if (is_map) {
-        GRAFT_TRY(value(in));
+        graph::append_json_string(in->next().text, &out_);
         out_ += ':';
       }
       GRAFT_TRY(value(in));
@@ -72,17 +72,24 @@ class TuGraphJsonWriter {
 
   // Bolt carries no numbers of types, so label_id is always 0.
   Status entity(PackedEntity e, bool forward) {
-    fmt::format_to(std::back_inserter(out_), R"({{"identity":{},)", e.id);
+    number(R"({"identity":)", e.id);
     if (!e.is_node) {
-      fmt::format_to(std::back_inserter(out_), R"("src":{},"dst":{},"forward":{},"label_id":0,"temporal_id":0,)",
-                     e.start, e.end, forward);
+      number(R"(,"src":)", e.start);
+      number(R"(,"dst":)", e.end);
+      out_ += forward ? R"(,"forward":true)" : R"(,"forward":false)";
+      out_ += R"(,"label_id":0,"temporal_id":0)";
     }
-    out_ += R"("label":)";
+    out_ += R"(,"label":)";
     graph::append_json_string(e.is_node ? first_label(e.names) : e.names.next().text, &out_);
     out_ += R"(,"properties":)";
     GRAFT_TRY(value(&e.properties));
     out_ += '}';
     return {};
+  }
+
+  void number(std::string_view prefix, int64_t value) {
+    const fmt::format_int digits(value);
+    out_.append(prefix).append(digits.data(), digits.size());
   }
 
   // The first by name, as label() gives it.
