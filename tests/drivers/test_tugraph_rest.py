@@ -292,6 +292,26 @@ def test_an_error_after_a_commit_does_not_make_a_resend_write_again(client):
     assert client.rows("MATCH (n:Part) RETURN count(n)") == [[3]]
 
 
+def test_a_statement_that_changes_nothing_commits_nothing(members, client):
+    """A commit would conflict with other writers, which would then wait for a second run of the statement."""
+    leader, runs = members.leader(), 20
+
+    def commits_of(run):
+        before = leader.raft_status()["commit"]
+        for _ in range(runs):
+            run()
+        return leader.raft_status()["commit"] - before
+
+    def merge_with_own_key():
+        leader.write(neo4j.Query("MERGE (:Kept)", metadata={"graft.idempotencyKey": f"own-{next(NUMBERS)}"}))
+
+    client.rows("MERGE (:Kept)")
+    # The status lags a little, and the server has a few commits of its own.
+    assert commits_of(lambda: client.rows("MERGE (:Kept)")) < runs / 2
+    assert commits_of(lambda: client.plugin("pagerank")) < runs / 2
+    assert commits_of(merge_with_own_key) > runs / 2
+
+
 def test_without_authentication_and_dialect(tmp_path):
     with Server.standalone(tmp_path, disable_auth=True) as server:
         client = Client(server.wait_serving(), "anyone", "")

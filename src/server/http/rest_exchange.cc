@@ -11,6 +11,7 @@
 #include "server/bolt/driver_traits.h"
 #include "server/bolt/replies.h"
 #include "server/http/http_session.h"
+#include "server/statement/resend_key.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
@@ -210,7 +211,8 @@ void RestExchange::find_statement(Translated request) {
     services_->unanswered.erase(digest_);
   } else {
     statement_ = std::make_shared<RestStatement>(
-        services_->http, fmt::format("rest-{}-{}", login_.id, ++services_->statements), services_->max_result_bytes);
+        services_->http, fmt::format("{}{}-{}", kResendKeyPrefix, login_.id, ++services_->statements),
+        services_->max_result_bytes);
   }
   compute([query = std::move(request.query),
            key = statement_->key()]() mutable -> Result<RestMessages> { return rest_messages(std::move(query), key); },

@@ -1,6 +1,7 @@
 #include "server/transaction/lane_statement.h"
 
 #include "replication/commit/write_limits.h"
+#include "server/statement/resend_key.h"
 
 namespace graft::server {
 
@@ -19,6 +20,7 @@ Result<replication::ClientWrite::Outcome> LaneStatement::run_once(graph::GraphTr
   const graph::WriteCounters before = transaction.counters();
   GRAFT_TRY_ASSIGN(const Outcome outcome, run_now(transaction, budget));
   if (outcome != Outcome::kDone) return outcome;
+  if (!transaction.has_changes() && idempotency_key_.starts_with(kResendKeyPrefix)) return outcome;
   auto told = std::make_shared<Told>(Told{.rows = rows_.rows(), .ended = !rows_.has_spilled_rows()});
   if (rows_.bytes() <= KeyedTransaction::kKeptBytes) told->kept = rows_.messages();
   keyed.answered(std::move(told), transaction.counters() - before);
