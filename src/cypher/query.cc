@@ -558,7 +558,7 @@ class Engine final : public QueryEngine, public NestedStatements {
     out->registry = calls_stored ? with_stored_routines(*procedures_, view.catalog_data(), source.text) : procedures_;
     Statement& statement = out->statement;
     if (source.part == nullptr) {
-      statement = parse(out->text, &out->arena, &out->shape, out->basis.language);
+      statement = parse(out->text, &out->arena, &out->shape, out->basis.language, procedures_->dialect());
     } else {
       statement = copy_tree(source.part->statement, &out->arena);
       out->shape = source.part->shape;
