@@ -86,7 +86,11 @@ class Subquery final : public Evaluator {
         n += batch->count();
         continue;
       }
-      for (uint32_t row : batch->rows()) n += batch->column(expression_.slot).get(row).as_integer();  // a weight
+      for (uint32_t row : batch->rows()) {
+        const int64_t weight = batch->column(expression_.slot).get(row).as_integer();
+        if (__builtin_add_overflow(n, weight, &n))
+          throw_error(ErrorCode::kArithmetic, "integer overflow: a count does not fit in 64 bits");
+      }
     }
     return Value::integer(n);
   }

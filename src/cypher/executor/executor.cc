@@ -31,6 +31,7 @@ Executor::Executor(std::shared_ptr<const Plan> plan, QueryContext& context)
 Executor::Executor(Executor* statement)
     : plan_(statement->plan_),
       profiling_(statement->profiling_),
+      long_listings_(statement->long_listings_),
       helpers_view_(std::make_unique<graph::GraphView>(
           statement->context_.view().everything().restricted(statement->context_.view().access()))),
       own_context_(std::in_place, statement->context_, helpers_view_.get()),

@@ -2,6 +2,7 @@
 
 // A running plan: owns the context that its operators share, their counters, and the root operator.
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,12 +23,19 @@ struct OperatorCounters {
   uint64_t spilled_bytes = 0;
   env::Duration time{0};  // its own, added up over all threads
   env::DiskUse disk;
+  uint64_t path_states = 0;  // of a path search's mechanisms, also those that have given up
+  // The input rows for which each mechanism has answered.
+  uint64_t by_components = 0, by_best_first = 0, by_state_graph = 0;
 
   void add_work(const OperatorCounters& more) {
     hits += more.hits;
     spilled_bytes += more.spilled_bytes;
     time += more.time;
     disk += more.disk;
+    path_states += more.path_states;
+    by_components += more.by_components;
+    by_best_first += more.by_best_first;
+    by_state_graph += more.by_state_graph;
   }
 };
 
@@ -70,6 +78,8 @@ class Executor final : public SubqueryFactory {
   }
   // Drops all operators of a read, and runs another plan of the same statement instead. The caller keeps the old plan.
   void start_over(std::shared_ptr<const Plan> plan);
+  // The path searches, on all of the statement's threads, that are in the middle of listing very many paths.
+  std::atomic<int>& long_listings() { return *long_listings_; }
   BatchRunner& batches() { return batches_; }
   SortBound& bound_of(const PlanSort& top) { return sort_bounds_[top.id]; }
   graph::Value* locals() { return locals_.data(); }
@@ -90,6 +100,8 @@ class Executor final : public SubqueryFactory {
   bool profiling_;
   uint64_t work_ = 0, work_limit_ = UINT64_MAX;
   std::function<uint64_t()> review_;
+  std::atomic<int> own_long_listings_{0};
+  std::atomic<int>* long_listings_ = &own_long_listings_;
   OperatorCounters timed_;                          // the sum of all OperatorTimers on this thread
   std::unique_ptr<graph::GraphView> helpers_view_;  // a restricted view serves one thread
   std::optional<QueryContext> own_context_;

@@ -5,6 +5,7 @@
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/path_levels.h"
+#include "cypher/executor/path_shortcut_runner.h"
 #include "cypher/paths/path_search.h"
 #include "cypher/plan/path_search.h"
 
@@ -24,8 +25,10 @@ class PathSearchOperator final : public Operator {
         count_(compile_expression(plan_.count)),
         shared_{frame(out_), &executor, executor.slot_count(), {}, 0},
         wanted_(wanted_results()),
+        summary_columns_(plan_),
         keep_(kept_slots()),
-        search_(&shared_, plan_.pattern, plan_.backward, wanted_) {}
+        search_(&shared_, plan_.pattern, plan_.backward, wanted_),
+        shortcuts_(&executor, plan_, &search_) {}
 
  private:
   // Rows are passed on after this much work even if there are few, since a LIMIT may need no more.
@@ -46,6 +49,7 @@ class PathSearchOperator final : public Operator {
 
   std::vector<Slot> kept_slots() const {
     std::vector<Slot> own = results_;
+    own.append_range(summary_columns_.slots());
     if (!plan_.to_is_bound) own.push_back(plan_.to);
     return slots_but(own);
   }
@@ -54,6 +58,7 @@ class PathSearchOperator final : public Operator {
     left().open(argument());
     in_ = nullptr;
     searching_ = false;
+    shortcuts_.end_row();
     growth_.reset();
     if (levels_) levels_->clear();
     rows_to_search_singly_ = 0;
@@ -106,6 +111,7 @@ class PathSearchOperator final : public Operator {
                 plan_.pattern.reads_row
                     ? slots_only_in(plan_.left->available, {plan_.to, plan_.pattern.segments[0].length})
                     : keep_);
+    summary_columns_.complete(&out_);
     if (end_conditions_.empty()) return;
     out_.select(identity_rows(out_.size));
     end_conditions_.filter(frame(out_), &out_.selection);
@@ -118,28 +124,57 @@ class PathSearchOperator final : public Operator {
     const auto rows = in_->rows();
     const uint32_t most = growth_.next();
     const uint64_t before = shared_.work;
-    uint64_t hops = 0;  // in the results, whose lists take memory
-    while (position_ < rows.size() && sources_.size() < most) {
-      if (!sources_.empty() && shared_.work - before + hops / 16 > kWorkPerBatch) break;
-      if (!searching_) searching_ = begin(rows[position_]);
-      const SearchProgress progress = searching_ ? search_.next() : SearchProgress::kDone;
+    uint64_t hops = 0;          // in the results, whose lists take memory
+    uint32_t first_of_row = 0;  // the results from here on belong to the present input row, if they are held back
+    while (position_ < rows.size()) {
+      const bool is_full = sources_.size() >= most || shared_.work - before + hops / 16 > kWorkPerBatch;
+      if (is_full && !sources_.empty() && !shortcuts_.holds_rows()) break;
+      if (!searching_) {
+        searching_ = begin(rows[position_]);
+        first_of_row = static_cast<uint32_t>(sources_.size());
+      }
+      if (searching_ && shortcuts_.keep_up(sources_.size() - first_of_row, hops)) drop_results(first_of_row, ends);
+      const SearchProgress progress = !searching_               ? SearchProgress::kDone
+                                      : shortcuts_.has_answer() ? shortcuts_.next()
+                                                                : search_.next();
       if (progress == SearchProgress::kDone) {
         searching_ = false;
+        shortcuts_.end_row();
         ++position_;
         if (--rows_to_search_singly_ <= 0 && plan_.in_batches) break;
       } else if (progress == SearchProgress::kFound) {
-        if (ends != nullptr) ends->push_back(search_.end());
-        if (!results_.empty()) hops += set_results();
+        if (ends != nullptr) ends->push_back(shortcuts_.has_answer() ? shortcuts_.row().end : search_.end());
+        hops += add_result();
         sources_.push_back(rows[position_]);
       }
     }
-    hit(shared_.work - before);
+    hit(shared_.work - before + shortcuts_.take_work());
     out_.append(*in_, sources_, keep_);
+    if (plan_.summary == nullptr) return;
+    for (Slot slot : results_) out_.column(slot).resize(out_.size);
+    summary_columns_.complete(&out_);
+  }
+
+  // The summary replaces the paths that have been listed for its row.
+  void drop_results(uint32_t first, std::vector<uint64_t>* ends) {
+    sources_.resize(first);
+    if (ends != nullptr) ends->resize(first);
+    for (Slot slot : results_) out_.column(slot).resize(first);
   }
 
   // Returns the length of the lists.
+  uint64_t add_result() {
+    if (!shortcuts_.has_answer()) {
+      if (results_.empty()) return 0;
+      search_.bind();
+      return set_results();
+    }
+    if (shortcuts_.bind_witness(wanted_)) return set_results();
+    summary_columns_.set(static_cast<uint32_t>(sources_.size()), shortcuts_, &out_);
+    return 0;
+  }
+
   uint64_t set_results() {
-    search_.bind();
     uint64_t items = 0;
     for (Slot slot : results_) {
       Value value = std::exchange(executor_.locals()[slot], Value());
@@ -159,7 +194,8 @@ class PathSearchOperator final : public Operator {
     exclude(row);
     PathSelection selection = plan_.selection;
     if (count_ != nullptr) selection.count = path_count(count_->eval(shared_.frame));
-    search_.start(from, to, selection);
+    shortcuts_.begin_row(from, to, selection, !results_.empty());
+    if (!shortcuts_.has_answer()) search_.start(from, to, selection);
     return true;
   }
 
@@ -189,8 +225,10 @@ class PathSearchOperator final : public Operator {
   SearchContext shared_;
   std::vector<Slot> results_;  // without `to`
   const std::vector<bool> wanted_;
+  SummaryColumns summary_columns_;
   const std::vector<Slot> keep_;
   PathSearch search_;
+  PathShortcutRunner shortcuts_;
   std::unique_ptr<PathLevels> levels_;
   Predicate end_conditions_;  // of the paths from levels_
   int64_t rows_to_search_singly_ = 0, backoff_rows_ = 0;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/path_shortcut_runner.h"
 #include "cypher/functions/foreign_entities.h"
 #include "cypher/functions/made_entities.h"
 #include "cypher/plan/describe.h"
@@ -133,6 +134,7 @@ class PlanExecution final : public Execution {
         if (number > 0) description->arguments.emplace_back(name, Value::integer(number));
       };
       add_if_any("SpilledBytes", static_cast<int64_t>(counters.spilled_bytes));
+      describe_path_mechanisms(counters, description);
       if (restricted) return;  // pages hold hidden data too
       add_if_any("PageCacheMisses", counters.disk.page_faults);
       add_if_any("DiskWaitTime", counters.disk.wait.count());
@@ -199,7 +201,9 @@ class PlanExecution final : public Execution {
       });
     } catch (const QueryError& e) {
       failure_cause_ = e.cause;
-      return e.error();
+      Error error = e.error();
+      if (e.code == ErrorCode::kTimeout && executor_.long_listings() > 0) error.message += kTooManyPathsAdvice;
+      return error;
     } catch (const std::exception& e) {
       return internal_error(e);
     }

@@ -106,6 +106,22 @@ uint64_t PathAutomaton::expand(const ProductState& state, std::vector<uint64_t>*
   return 0;
 }
 
+void PathAutomaton::expand_allowed(const ProductState& state, std::vector<uint64_t>* nodes,
+                                   std::vector<uint64_t>* relationships) {
+  const Step& step = steps_[state.place.step];
+  size_t kept = nodes->size();
+  expand(state, nodes, relationships);
+  if (takes_all(step)) return;
+  for (size_t i = kept; i < nodes->size(); ++i) {
+    context().tick();
+    if (!test_step(step, state.node, (*relationships)[i], (*nodes)[i])) continue;
+    (*nodes)[kept] = (*nodes)[i];
+    (*relationships)[kept++] = (*relationships)[i];
+  }
+  nodes->resize(kept);
+  relationships->resize(kept);
+}
+
 void PathAutomaton::expand_into(const ProductState& state, std::span<const graph::NodeId> targets,
                                 std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships) {
   const Step& step = steps_[state.place.step];

@@ -20,6 +20,7 @@ struct SearchContext {
   size_t slots = 0;                             // the number of slots in frame.locals
   std::vector<graph::RelationshipId> excluded;  // the sorted relationships that other parts of the MATCH have bound
   uint64_t work = 0;                            // the number of nodes and relationships visited
+  bool signs_hold = false;                      // for this row, PathFold::signed_tests may prune (sign_check.h)
 };
 
 struct Place {
@@ -76,6 +77,8 @@ class PathAutomaton {
   // and returns their number.
   uint64_t expand(const ProductState& state, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships,
                   uint64_t max_degree = kUnbounded);
+  // Like expand(), but appends only the relationships that may_take() allows.
+  void expand_allowed(const ProductState& state, std::vector<uint64_t>* nodes, std::vector<uint64_t>* relationships);
   // For a hub that expand() has refused: appends only the relationships that lead to the distinct nodes `targets`.
   void expand_into(const ProductState& state, std::span<const graph::NodeId> targets, std::vector<uint64_t>* nodes,
                    std::vector<uint64_t>* relationships);

@@ -148,7 +148,7 @@ inline bool DepthFirst::ends_round(const Move& move) const {
   return (move.kind == Move::kHop || move.kind == Move::kEndStep) && automaton_.between_rounds(move.state.place);
 }
 
-// Returns false if a reduction rejects the move. The move is pushed in either case.
+// Returns false if a reduction or a fold rejects the move. The move is pushed in either case.
 inline bool DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage) {
   const Route::Mark end = route_.end();
   switch (move.kind) {
@@ -162,8 +162,11 @@ inline bool DepthFirst::push(const Move& move, uint32_t link, Level::Stage stage
     case Move::kEndSegment: route_.segment_ends.push_back(end); break;
   }
   levels_.push_back({move, nodes_.size(), nodes_.size(), route_.end().hops, link, stage});
-  return accumulators_.empty() ||
-         accumulators_.advance(levels_.size() - 1, route_, move.kind == Move::kHop, ends_round(move));
+  const size_t level = levels_.size() - 1;
+  const bool hop = move.kind == Move::kHop;
+  if (!accumulators_.empty() && !accumulators_.advance(level, route_, hop, ends_round(move))) return false;
+  return folds_.empty() ||
+         folds_.advance(level, route_, hop ? std::optional(levels_[level - 1].move.state.place.step) : std::nullopt);
 }
 
 inline void DepthFirst::pop() {

@@ -17,6 +17,7 @@
 
 #include "cypher/paths/accumulators.h"
 #include "cypher/paths/distances.h"
+#include "cypher/paths/fold_steps.h"
 
 namespace graft::cypher {
 
@@ -34,7 +35,7 @@ class DepthFirst {
   };
 
   explicit DepthFirst(PathAutomaton* automaton)
-      : automaton_(*automaton), memory_(automaton->context()), accumulators_(*automaton) {}
+      : automaton_(*automaton), memory_(automaton->context()), accumulators_(*automaton), folds_(*automaton) {}
   void start(const Task& task);
   // Pauses at the latest when SearchContext::work has reached `until`.
   SearchProgress next(uint64_t until = kUnbounded);
@@ -95,6 +96,7 @@ class DepthFirst {
   PathAutomaton& automaton_;
   MemoryAccount memory_;
   Accumulators accumulators_;
+  FoldStack folds_;
   Task task_;
   Route route_;
   std::vector<Level> levels_;

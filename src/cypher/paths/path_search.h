@@ -33,6 +33,9 @@ class PathSearch {
   graph::NodeId end() const { return end_; }
   void bind();  // puts the wanted results into the locals
 
+  PathAutomaton* forward() { return &forward_; }
+  PathAutomaton* backward() { return &backward_; }
+
  private:
   enum class Phase : uint8_t { kListing, kFindingEnds, kSelecting, kReadingTable, kOnePath, kDone };
   bool one_path_is_enough() const;

@@ -83,6 +83,7 @@ SearchPattern mirrored(SearchPattern pattern) {
   const size_t last = pattern.segments.size() - 1;
   for (PathReduction& r : pattern.reductions)
     r.first_segment = last - std::exchange(r.last_segment, last - r.first_segment);
+  pattern.folds.clear();
   pattern.reversed = !pattern.reversed;
   return pattern;
 }

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "cypher/parser/ast.h"
+#include "cypher/paths/fold.h"
 
 namespace graft::cypher {
 
@@ -85,6 +86,8 @@ struct SearchPattern {
   bool reversed = false;
   std::vector<Expr*> path_conditions;  // read anything of a complete path
   std::vector<PathReduction> reductions;
+  // These only prune the depth-first search, and repeat conditions that are applied elsewhere. mirrored() drops them.
+  std::vector<PathFold> folds;
   bool reads_row = false;  // in a condition
   bool trail = true;       // no relationship appears twice
   bool acyclic = false;    // no node appears twice

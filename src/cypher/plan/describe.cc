@@ -314,7 +314,16 @@ std::string Describer::path_details(const PlanPathSearch& n) const {
     text += "){" + range(segment.rounds, ", ") + "} (" + name(to) + ")";
   }
   const std::vector<Expr*> conditions = n.pattern.conditions();
-  return conditions.empty() ? text : text + " WHERE " + texts(conditions, " AND ");
+  if (!conditions.empty()) text += " WHERE " + texts(conditions, " AND ");
+  std::string mechanisms;
+  const auto name_if = [&](bool is_planned, const char* mechanism) {
+    if (is_planned) mechanisms += (mechanisms.empty() ? "; tries " : ", ") + std::string(mechanism);
+  };
+  name_if(!n.pattern.folds.empty() || !n.backward.folds.empty(), "pruning");
+  name_if(n.shares_cycles, "components");
+  name_if(n.summary != nullptr && n.summary->tries_best_first, "best first");
+  name_if(n.summary != nullptr && n.summary->tries_state_graph, "state graph");
+  return text + mechanisms;
 }
 
 std::string Describer::details(const PlanNode& node) const {

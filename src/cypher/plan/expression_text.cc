@@ -73,6 +73,7 @@ std::string map_text(const Expr& e, size_t first, std::span<const SlotInfo> slot
 }
 
 std::string case_text(const Expr& e, std::span<const SlotInfo> slots) {
+  if (!e.name.empty()) return to_text(*e.children.back(), slots);  // planner/rewrite/path_summaries.h has made it
   size_t i = 0;
   std::string text = "CASE";
   if (e.has_subject) text += " " + to_text(*e.children[i++], slots);

@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "cypher/paths/path_selection.h"
+#include "cypher/paths/path_summary.h"
 #include "cypher/paths/search_pattern.h"
 #include "cypher/plan/plan.h"
+#include "cypher/plan/planner_options.h"
 
 namespace graft::cypher {
 
@@ -24,6 +26,13 @@ struct PlanPathSearch : PlanNode {
   PathSelection selection;
   Expr* count = nullptr;    // if set, gives selection.count
   bool in_batches = false;  // executor/path_levels.h may list the paths of many rows together
+
+  const PathSummary* summary = nullptr;  // if set, the search may return this instead of the paths
+  bool may_end_early = false;            // the operators above may need only the first rows
+  bool shares_cycles = false;            // both ends are one variable, and paths/cycle_index.h may answer for it
+  PathBudgets budgets;
+
+  bool has_folds() const { return summary != nullptr || !pattern.folds.empty() || !backward.folds.empty(); }
 };
 
 }  // namespace graft::cypher

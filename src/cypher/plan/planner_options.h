@@ -28,7 +28,19 @@ enum class Optimisation : uint8_t {
   kBatchedPaths,
   kEarlyDistinct,  // expansions skip the duplicates that the result ignores
   kTopBound,
-  kLast = kTopBound,
+  kPathSummaries,  // folds, the state graph and the best-first search
+  kLast = kPathSummaries,
+};
+
+// When a path search turns from listing to other mechanisms (paths/path_shortcuts.h). Tests lower these numbers, so
+// that small graphs reach every route. None of them may change an answer.
+struct PathBudgets {
+  uint32_t listing_work = 4096;   // the nodes and relationships that a row's listing visits before anything else begins
+  uint32_t work_per_listing = 8;  // from then on, the other mechanisms' work for each unit of the listing's
+  uint32_t held_rows = 1024;      // the listed rows that wait for a summary which would replace them; at most 1,024
+  uint32_t short_length = 6;      // paths of at most this length are too few for a state graph
+  uint32_t remembered_relationships = 64;  // those whose use a state can tell; at most 64
+  uint64_t state_bytes = UINT64_MAX;       // a limit beside the statement's own
 };
 
 struct PlannerOptions {
@@ -39,6 +51,7 @@ struct PlannerOptions {
   bool optimise = true;   // false: none of the optimisations
   uint32_t disabled = 0;  // the bit() of each optimisation that is switched off
   uint32_t shake = 0;     // not 0: a seed; costs are multiplied by random factors, so that any plan may be chosen
+  PathBudgets path_budgets = {};
 
   // Parameters may hold nodes and relationships. A client's never do, but those of a nested statement may.
   bool entity_parameters = false;

@@ -215,7 +215,8 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   if (builder_.between_updates()) options.disabled |= PlannerOptions::bit(Optimisation::kHashJoins);
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options,
                   {hints, builder_.few_rows_wanted() && !wanted.of_page});
-  const MatchState chosen = order.choose(*g, start);
+  MatchState chosen = order.choose(*g, start);
+  if (hints != nullptr && hints->empty()) keep_chain_together(*g, start, &chosen.steps);
   const bool has_hints = hints != nullptr && !hints->empty();
   const bool may_start_in_order = !wanted.keys.empty() && !has_hints && has_at_most_one_row(s->top);
   std::optional<OrderedStart> ordered;

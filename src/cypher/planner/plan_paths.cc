@@ -9,6 +9,7 @@
 #include "cypher/planner/path_predicates.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/search_builder.h"
+#include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
 
@@ -108,7 +109,74 @@ bool continues(const QueryGraph& g, const MatchStep& step, const SearchBuilder& 
                       [&](Slot slot) { return g.introduced.contains(slot) && !bound.contains(slot); });
 }
 
+// The direction that all relationships of the edge have, or kBoth.
+graph::Direction common_direction(const GraphEdge& e) {
+  if (e.kind != EdgeKind::kQuantified) return e.direction;
+  const graph::Direction first = e.inner->edges[0].direction;
+  const auto agrees = [&](const GraphEdge& part) { return part.kind == EdgeKind::kSimple && part.direction == first; };
+  return std::ranges::all_of(e.inner->edges, agrees) ? first : graph::Direction::kBoth;
+}
+
+// Whether the pattern is one chain in one direction, with several variable lengths that must not share a relationship.
+bool is_chain_of_paths(const QueryGraph& g, uint64_t short_length) {
+  if (g.edges.size() < 2 || g.nodes.size() != g.edges.size() + 1 || planned_as_written(g)) return false;
+  const graph::Direction direction = common_direction(g.edges[0]);
+  std::vector<bool> before(g.edges.size());
+  uint64_t variable = 0, length = 0;
+  for (size_t i = 0; i < g.edges.size(); before[i++] = true) {
+    const GraphEdge& e = g.edges[i];
+    if (e.bound || e.kind == EdgeKind::kSelected || common_direction(e) != direction || !e.needs.empty()) return false;
+    if (const SlotSet reads = read_by_steps(e); std::ranges::any_of(g.nodes, [&](Slot n) { return reads.contains(n); }))
+      return false;
+    if (i > 0 && (e.from != g.edges[i - 1].to || unique_with(g, static_cast<int>(i), before).empty())) return false;
+    variable += e.kind == EdgeKind::kSimple ? 0 : 1;
+    length += std::min(e.length.max.value_or(kUnbounded), short_length + 1);
+  }
+  return direction != graph::Direction::kBoth && variable > 1 && length > short_length;
+}
+
+bool merges_rows(std::span<Clause* const> clauses) {
+  for (const Clause* clause : clauses) {
+    if (clause->kind == ClauseKind::kUnwind) continue;
+    if (clause->kind != ClauseKind::kWith && clause->kind != ClauseKind::kReturn) break;
+    const auto& c = static_cast<const ProjectionClause&>(*clause);
+    const auto aggregates = [](const ProjectionItem& item) { return contains_aggregation(item.expression); };
+    if (c.distinct || std::ranges::any_of(c.items, aggregates) || (c.limit != nullptr && !c.order.empty())) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+// Two searches for parts of a chain would each have to list their paths, to compare the relationships. One search can
+// answer with a summary. It starts at an end that is known or has a key, unless a node in between is such a start too.
+void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, std::vector<MatchStep>* steps) {
+  if (!draft_.uses(Optimisation::kPathPruning) || !draft_.uses(Optimisation::kPathSummaries) ||
+      !is_chain_of_paths(g, options_.path_budgets.short_length) || !merges_rows(builder_.following_clauses()) ||
+      std::ranges::contains(state.edge_done, true))
+    return;
+  AccessPaths paths(estimates_, draft_.catalog(), draft_.arena(), draft_.uses(Optimisation::kIndexSeeks));
+  state.predicate_done.resize(g.predicates.size());
+  std::vector<MatchStep> chain;
+  SlotSet starts;
+  for (const Slot node : g.nodes) {
+    std::vector<LeafChoice> leaves;
+    if (!state.bound.contains(node)) paths.node_leaves(g, node, state, &leaves);
+    std::erase_if(leaves, [](const LeafChoice& leaf) {
+      return leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan || leaf.rows > kKeyRows ||
+             leaf.may_fail;
+    });
+    if (leaves.empty() && !state.bound.contains(node)) continue;
+    if (node != g.edges.front().from && node != g.edges.back().to) return;
+    starts.insert(node);
+    if (!leaves.empty()) chain.push_back({.leaf = *std::ranges::min_element(leaves, {}, &LeafChoice::cost)});
+  }
+  if (starts.empty()) return;
+  const bool reversed = !starts.contains(g.edges.front().from);
+  for (int i = 0, count = static_cast<int>(g.edges.size()); i < count; ++i)
+    chain.push_back({.kind = MatchStep::kExpand, .edge = reversed ? count - 1 - i : i, .reversed = reversed});
+  *steps = std::move(chain);
+}
 
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
   for (GraphEdge& e : g->edges) {
@@ -217,6 +285,7 @@ void MatchBuilder::push_search(SearchBuilder* builder, std::optional<double> pat
   search->pattern.reads_row =
       std::any_of(reads.begin(), reads.end(), [&](Slot slot) { return s->bound.contains(slot); });
   search->backward = mirrored(search->pattern);
+  search->budgets = options_.path_budgets;
   turn_for_reductions(search);
   draft_.leaf_or_top(s);
   s->bound.insert(builder->results().begin(), builder->results().end());

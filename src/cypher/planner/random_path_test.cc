@@ -270,7 +270,12 @@ TEST_F(RandomPathSearch, GivesWhatListingAllPathsGives) {
     RandomPaths random(seed);
     has_random_costs_ = seed % 3 == 0;
     const uint32_t shake = has_random_costs_ ? seed : 0;
-    InProcessDatabase plain(PlannerOptions{.optimise = false}), optimised(PlannerOptions{.shake = shake}),
+    // Where the work is not compared, summaries begin at once. random_fold_test.cc has the questions that are made for
+    // them.
+    const PathBudgets budgets =
+        has_random_costs_ ? PathBudgets{.listing_work = 0, .work_per_listing = 64, .short_length = 0} : PathBudgets();
+    InProcessDatabase plain(PlannerOptions{.optimise = false}),
+        optimised(PlannerOptions{.shake = shake, .path_budgets = budgets}),
         unpruned(PlannerOptions{.disabled = PlannerOptions::bit(Optimisation::kPathPruning), .shake = shake});
     const std::string graph = random.graph();
     SCOPED_TRACE("seed " + std::to_string(seed) + ": " + graph);

@@ -24,6 +24,12 @@ Expr* make_expr(ExprKind kind, std::vector<Expr*> children, Arena* arena) {
   return e;
 }
 
+Expr* literal_of(graph::Value value, Arena* arena) {
+  Expr* e = make_expr(ExprKind::kLiteral, {}, arena);
+  e->literal = std::move(value);
+  return e;
+}
+
 Expr* integer_literal(int64_t value, Arena* arena) {
   Expr* e = make_expr(ExprKind::kLiteral, {}, arena);
   e->literal = graph::Value::integer(value);

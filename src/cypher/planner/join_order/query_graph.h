@@ -98,6 +98,7 @@ std::vector<std::pair<Expr*, Expr*>> take_equalities(const QueryGraph& g, const 
 // Helpers that make expressions.
 Expr* variable_of(Slot slot, Arena* arena);
 Expr* make_expr(ExprKind kind, std::vector<Expr*> children, Arena* arena);
+Expr* literal_of(graph::Value value, Arena* arena);
 Expr* integer_literal(int64_t value, Arena* arena);
 Expr* call_of(const char* function, Expr* argument, Arena* arena);
 void split_conjunction(Expr* e, std::vector<Expr*>* out);

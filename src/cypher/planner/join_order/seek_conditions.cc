@@ -46,12 +46,6 @@ std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, end);
 }
 
-Expr* literal_of(graph::Value value, Arena* arena) {
-  Expr* e = make_expr(ExprKind::kLiteral, {}, arena);
-  e->literal = std::move(value);
-  return e;
-}
-
 // The items of a list that is written out, also if it has been folded into a literal. Otherwise none.
 std::vector<Expr*> items_of(const Expr* list, size_t most, Arena* arena) {
   std::vector<Expr*> items;

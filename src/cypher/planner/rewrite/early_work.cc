@@ -108,7 +108,8 @@ void PlanRewriter::unroll_path(PlanLink* link, const SlotSet& reads) {
   const PathSegment& segment = search.pattern.segments[0];
   const uint64_t steps = segment.rounds.min;
   if (!estimates_.fixed_graph() || !draft_.uses(Optimisation::kBatchedPaths) || !is_plain_repetition(search, reads) ||
-      reads.contains(segment.length) || !segment.has_fixed_length() || steps == 0 || steps > kMaxUnrolledSteps)
+      search.has_folds() || reads.contains(segment.length) || !segment.has_fixed_length() || steps == 0 ||
+      steps > kMaxUnrolledSteps)
     return;
   PlanStream s{search.left,
                {search.left->available.begin(), search.left->available.end()},

@@ -126,7 +126,7 @@ PlanPathSearch* avoided_search(PlanNode* top) {
   }
   auto* search = n->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(n) : nullptr;
   const bool tied = search != nullptr && share_a_slot({avoided->begin(), avoided->end()}, path_results(*search));
-  return tied && search->pattern.has_local_conditions_only() ? search : nullptr;
+  return tied && !search->has_folds() && search->pattern.has_local_conditions_only() ? search : nullptr;
 }
 
 void check_path_after_steps(PlanLink* link, Demand demand, PlanDraft* draft) {
@@ -166,6 +166,7 @@ void meet_demand(PlanLink* link, const Demand& demand, PlanDraft* draft) {
   const auto search_at_link = [&] {
     return (*link)->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(*link) : nullptr;
   };
+  if (const PlanPathSearch* search = search_at_link(); search != nullptr && search->has_folds()) return;
   if (demand.count == nullptr) {
     PlanPathSearch* search = search_at_link();
     if (search != nullptr && search->selection.kind == PathSelection::kAll && !may_select(*search, demand))

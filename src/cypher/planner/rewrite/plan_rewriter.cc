@@ -11,6 +11,7 @@
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/planner/rewrite/index_extremes.h"
+#include "cypher/planner/rewrite/path_summaries.h"
 #include "cypher/planner/rewrite/proved_labels.h"
 
 namespace graft::cypher {
@@ -68,6 +69,8 @@ void PlanRewriter::run() {
 void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
   const SlotSet csv_lines = csv_lines_below(*link);
   bool in_chain = false;
+  const PlanNode* parent = nullptr;
+  bool may_end_early = link != &draft_.plan().root;
   for (PlanLink* n = link; *n && draft_.uses(Optimisation::kSubqueries); n = &(*n)->left) {
     while (unnest(n)) {
     }
@@ -84,6 +87,8 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
       serve_extremes(*link, &draft_);
     }
     if (draft_.uses(Optimisation::kSubqueries)) optional_expand(link);
+    if (summarises_paths() && (parent == nullptr || !is_covered_by(**link, *parent)))
+      plan_path_folds(*link, demand, needed, may_end_early, &draft_);
     if (draft_.uses(Optimisation::kPathPruning)) meet_demand(link, demand, &draft_);
     if ((*link)->op == PlanOp::kEagerAggregation || (*link)->op == PlanOp::kDistinct) {
       if (draft_.uses(Optimisation::kHashJoins)) count_joined(*link, needed);
@@ -105,6 +110,9 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
       continue;
     }
     link = &n->left;
+    parent = n;
+    may_end_early = n->op == PlanOp::kLimit || n->op == PlanOp::kLimitWithTies ||
+                    (may_end_early && !has_trait(*n, OperatorTraits::kDrains));
     const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
     if (semi) choose_semi_join(static_cast<PlanApply*>(n));
     rewrite_expressions(n);
@@ -141,6 +149,7 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
 void PlanRewriter::rewrite_expressions(PlanNode* n) {
   const std::function<void(Expr*)> visit = [&](Expr* e) {
     for (Expr* child : e->children) {
+      if (child && child->kind == ExprKind::kCountSubquery && is_value_test(e)) compared_counts_.insert(child);
       if (child) visit(child);
     }
     if (!e->plan || e->kind == ExprKind::kRecheck || !rewritten_.insert(e).second) return;
@@ -165,7 +174,8 @@ void PlanRewriter::rewrite_subquery(Expr* e) {
       e->slot = weight;
       return rewrite(&e->plan, SlotSet{weight});
     }
-    return rewrite(&e->plan, SlotSet{});
+    if (summarises_paths() && !compared_counts_.contains(e)) e->slot = plan_path_count(e->plan, &draft_);
+    return rewrite(&e->plan, e->slot == kNoSlot ? SlotSet{} : SlotSet{e->slot});
   }
   const bool row_is_enough = wants_one_row(*e);
   rewrite(&e->plan, row_is_enough ? SlotSet{} : SlotSet{e->slot}, row_is_enough ? Demand::one_row() : Demand());

@@ -22,6 +22,9 @@ class PlanRewriter {
  private:
   // needed: the slots that are read above.
   void rewrite(PlanLink* link, SlotSet needed, Demand demand = {});
+  bool summarises_paths() const {
+    return draft_.uses(Optimisation::kPathPruning) && draft_.uses(Optimisation::kPathSummaries);
+  }
   void rewrite_expressions(PlanNode* n);
   void rewrite_subquery(Expr* e);
   void count_below(PlanLink* top, const SlotSet& needed);
@@ -58,7 +61,8 @@ class PlanRewriter {
   PlanDraft& draft_;
   const CardinalityEstimator& estimates_;
   MultiwayRewriter multiway_;
-  std::set<const Expr*> rewritten_;  // subqueries; an expression may be seen more than once
+  std::set<const Expr*> rewritten_;        // subqueries; an expression may be seen more than once
+  std::set<const Expr*> compared_counts_;  // COUNT subqueries that may stop after a few rows
   std::vector<PlanSort*> tops_;
 };
 

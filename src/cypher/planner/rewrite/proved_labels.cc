@@ -66,7 +66,7 @@ void drop_end_labels(PlanPathSearch* search, const CardinalityEstimator& estimat
   if (last.nested || last.rounds.min == 0 || end.conditions.empty()) return;
   drop_label_tests(&end.conditions, {kNoSlot, end.node, last.steps.back().direction, last.steps.back().types},
                    estimates);
-  search->backward = mirrored(search->pattern);
+  search->backward.junctions[0].conditions = end.conditions;
 }
 
 }  // namespace
