@@ -78,7 +78,7 @@ Error BoltReply::error() const {
   for (int code = static_cast<int>(ErrorCode::kAlreadyCommitted); code >= 0; --code) {
     if (neo4j_status(static_cast<ErrorCode>(code)) == status()) error.code = static_cast<ErrorCode>(code);
   }
-  error.effect = usual_effect(error.code);  // all that an older server says
+  error.effect = usual_effect(error.code);  // all that another product says
   if (const Value* record = body.find(kDiagnosticRecord);
       record != nullptr && record->type() == graph::ValueType::kMap) {
     const BoltReply facts{tag, *record};

@@ -45,8 +45,7 @@ Result<std::shared_ptr<HttpTransaction>> HttpTransactions::take(const std::strin
   if (!theirs) {
     return Error{ErrorCode::kTransactionNotFound,
                  fmt::format("There is no transaction '{}' here. It may have been rolled back because nothing was done "
-                             "in it for {} s. If a member of an older version began it, send its requests "
-                             "to that member.",
+                             "in it for {} s.",
                              id, std::chrono::duration_cast<std::chrono::seconds>(kLongestIdle).count())};
   }
   if (std::exchange(found->second->busy, true))
