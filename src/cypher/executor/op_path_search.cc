@@ -144,7 +144,9 @@ class PathSearchOperator final : public Operator {
         if (--rows_to_search_singly_ <= 0 && plan_.in_batches) break;
       } else if (progress == SearchProgress::kFound) {
         if (ends != nullptr) ends->push_back(shortcuts_.has_answer() ? shortcuts_.row().end : search_.end());
-        hops += add_result();
+        const uint64_t items = add_result();
+        hops += items;
+        shortcuts_.note_items(items);
         sources_.push_back(rows[position_]);
       }
     }

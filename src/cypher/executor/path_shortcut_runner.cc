@@ -47,11 +47,11 @@ uint64_t PathShortcutRunner::share_of(uint64_t listing_work) const {
 void PathShortcutRunner::begin_row(graph::NodeId from, graph::NodeId to, const PathSelection& selection,
                                    bool reads_path) {
   task_ = {from, to, selection.round_trips};
-  work_before_ = shared_.work;
+  work_before_ = listing_clock();
   shortcut_work_ = 0;
   shared_.signs_hold = false;
   holds_rows_ = plan_.summary != nullptr && plan_.summary->excludes_listed_paths();
-  next_turn_ = shared_.work + plan_.budgets.listing_work;
+  next_turn_ = work_before_ + plan_.budgets.listing_work;
   if (plan_.shares_cycles) answer_by_components(selection, reads_path);
 }
 
@@ -91,13 +91,13 @@ void PathShortcutRunner::answer(std::span<const SummaryRows::Row> rows) {
 
 bool PathShortcutRunner::take_turn(bool must_decide) {
   constexpr uint64_t kTurnsPerBudget = 16, kLongListing = uint64_t{1} << 16;
-  const uint64_t listing_work = shared_.work - work_before_;
+  const uint64_t listing_work = listing_clock() - work_before_;
   if (is_planned_ && (!has_started_ || shortcuts_->is_working())) {
     const bool held_rows = holds_rows_;
     const uint64_t share = must_decide ? kUnbounded / 2 : share_of(listing_work);
     if (share > shortcut_work_) run_shortcuts(share - shortcut_work_);
     if (has_answer_) return held_rows;
-    next_turn_ = shared_.work + plan_.budgets.listing_work / kTurnsPerBudget;
+    next_turn_ = listing_clock() + plan_.budgets.listing_work / kTurnsPerBudget;
     return false;
   }
   const bool lists = plan_.selection.kind == PathSelection::kAll || !plan_.pattern.has_local_conditions_only();

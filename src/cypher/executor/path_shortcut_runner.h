@@ -40,8 +40,10 @@ class PathShortcutRunner {
   // if those rows have to be dropped now.
   bool keep_up(size_t held_rows, uint64_t held_items) {
     const bool must_decide = holds_rows_ && (held_rows >= plan_.budgets.held_rows || held_items > kMostHeldItems);
-    return (shared_.work >= next_turn_ || must_decide) && take_turn(must_decide);
+    return (listing_clock() >= next_turn_ || must_decide) && take_turn(must_decide);
   }
+  // Long lists cost the operators above more than the search. Those of a statement that ends early may never be read.
+  void note_items(uint64_t items) { items_ += plan_.may_end_early ? 0 : items; }
   uint64_t take_work() { return std::exchange(work_to_report_, 0); }  // which SearchContext::work leaves out
 
   // Once there is an answer, its rows take the place of the listing.
@@ -54,6 +56,7 @@ class PathShortcutRunner {
 
  private:
   static constexpr uint64_t kMostHeldItems = uint64_t{1} << 18;
+  uint64_t listing_clock() const { return shared_.work + items_ / 4; }
   uint64_t share_of(uint64_t listing_work) const;
   bool take_turn(bool must_decide);
   void run_shortcuts(uint64_t work);
@@ -68,6 +71,7 @@ class PathShortcutRunner {
   const bool has_long_paths_;
   std::unique_ptr<PathShortcuts> shortcuts_;  // made when a row first needs them
   std::unique_ptr<CycleIndex> cycles_;
+  uint64_t items_ = 0;
   uint64_t cycle_work_ = 0;
   uint64_t work_to_report_ = 0;
 
@@ -75,7 +79,7 @@ class PathShortcutRunner {
   PathShortcuts::Task task_;
   uint64_t work_before_ = 0;
   uint64_t shortcut_work_ = 0;
-  uint64_t next_turn_ = kUnbounded;  // in SearchContext::work
+  uint64_t next_turn_ = kUnbounded;  // by listing_clock()
   bool has_started_ = false;
   bool holds_rows_ = false;
   bool is_long_listing_ = false;

@@ -202,7 +202,8 @@ class PlanExecution final : public Execution {
     } catch (const QueryError& e) {
       failure_cause_ = e.cause;
       Error error = e.error();
-      if (e.code == ErrorCode::kTimeout && executor_.long_listings() > 0) error.message += kTooManyPathsAdvice;
+      const bool is_timeout = e.code == ErrorCode::kTimeout || e.code == executor_.context().options().timeout_code;
+      if (is_timeout && executor_.long_listings() > 0) error.message += kTooManyPathsAdvice;
       return error;
     } catch (const std::exception& e) {
       return internal_error(e);

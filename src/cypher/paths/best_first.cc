@@ -154,7 +154,7 @@ bool BestFirst::dominates(const Label& a, const Value* a_values, const Label& b,
 }
 
 void BestFirst::offer(const Label& label, uint32_t place_key) {
-  constexpr size_t kBytesInTables = 80;
+  constexpr size_t kBytesInTables = 48;
   for (const uint32_t i : ordered_) space_.require_ordered(i, candidate_[i]);
   uint32_t key = place_key;
   for (const uint32_t i : exact_) key = space_.key_with(key, i, candidate_[i]);
@@ -182,7 +182,7 @@ void BestFirst::reach_end(uint32_t label) {
   const Value* values = values_of(label);
   if (!space_.accepts(folds_, values)) return;
   if (!round_trips_ && end == space_.origin() && labels_[label].parent != kNoIndex) return;
-  uint32_t key = kNoIndex - 1;
+  uint32_t key = 0;
   for (const uint32_t i : exact_) {
     if (summary_.folds[i].result != kNoSlot) key = space_.key_with(key, i, values[i]);
   }

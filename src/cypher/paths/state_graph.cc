@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 
 #include "base/check.h"
 
@@ -29,6 +30,24 @@ class SuccessorLists {
  private:
   std::vector<uint32_t> begins_, successors_;
 };
+
+// Kahn's algorithm for the vertices that vertex 0 leads to. It leaves out those on and behind a cycle.
+template <class Successors>
+std::vector<uint32_t> order_from_origin(size_t vertices, const Successors& successors) {
+  std::vector<uint32_t> order, waiting(vertices);
+  for (uint32_t vertex = 0; vertex < vertices; ++vertex) {
+    WorkMeter::steps(1);
+    for (const uint32_t next : successors(vertex)) ++waiting[next];
+  }
+  if (waiting[0] == 0) order.push_back(0);
+  for (size_t i = 0; i < order.size(); ++i) {
+    WorkMeter::steps(1);
+    for (const uint32_t next : successors(order[i])) {
+      if (--waiting[next] == 0) order.push_back(next);
+    }
+  }
+  return order;
+}
 
 }  // namespace
 
@@ -83,7 +102,7 @@ uint32_t StateGraph::key_of_candidate(const Layer& layer, uint32_t key, bool fin
 }
 
 uint32_t StateGraph::add_state(Layer* layer, const ProductState& state) {
-  constexpr size_t kBytesInTables = 64;
+  constexpr size_t kBytesInTables = 32;
   space_.hold(sizeof(State) + kBytesInTables + candidate_.size() * sizeof(Value));
   const auto number = static_cast<uint32_t>(layer->states.size());
   layer->states.push_back({state});
@@ -102,7 +121,7 @@ uint32_t StateGraph::walk_state(const ProductState& state, uint32_t place_key) {
 
 uint32_t StateGraph::trail_state(const Memory& memory) {
   const ProductState& state = walks_.states[memory.walk].at;
-  const uint32_t key = key_of_candidate(trails_, kNoIndex - 1, is_final(state));
+  const uint32_t key = key_of_candidate(trails_, 0, is_final(state));
   const auto [entry, is_new] = trail_numbers_.try_emplace({memory.walk, key, memory.used});
   if (is_new) {
     entry->second = add_state(&trails_, state);
@@ -136,7 +155,7 @@ void StateGraph::explore(uint32_t number) {
     if (!space_.advance(walks_.folds, state.place.step, arc, candidate_.data())) continue;
     walks_.moves.push_back({walk_state({space_.arc(arc).to, after}, place_key), arc});
   }
-  space_.hold((walks_.moves.size() - first) * 2 * sizeof(Move));
+  space_.hold((walks_.moves.size() - first) * sizeof(Move));
   walks_.states[number].first_move = first;
   walks_.states[number].end_move = static_cast<uint32_t>(walks_.moves.size());
 }
@@ -169,22 +188,39 @@ void StateGraph::trim(Layer* layer) {
 
 // ---- The trails ---------------------------------------------------------------------------------------------------
 
-// With one directed step and nothing to count, a walk that returns to a node returns to its state.
+// If all steps have one direction, a walk can only repeat a relationship around a cycle of nodes. This test for such
+// cycles is much cheaper than the components.
 bool StateGraph::cannot_repeat() const {
   const PathAutomaton& automaton = space_.automaton();
-  const PathAutomaton::Step& step = automaton.step(0);
-  if (automaton.step_count() > 1 || step.min > 1 || step.max != kUnbounded || !walks_.folds.empty() ||
-      step.pattern->direction == graph::Direction::kBoth || !step.segment->inner_conditions.empty())
-    return false;
-  const auto has_moves = [](const State& state) { return state.first_move < state.end_move; };
-  const auto alive = static_cast<size_t>(std::ranges::count_if(walks_.states, has_moves)) + walks_.finals.size();
-  return topological_order().size() == alive;
+  for (uint32_t step = 0; step < automaton.step_count(); ++step) {
+    const graph::Direction direction = automaton.step(step).pattern->direction;
+    if (direction == graph::Direction::kBoth || direction != automaton.step(0).pattern->direction) return false;
+  }
+  absl::flat_hash_map<graph::NodeId, uint32_t> numbers;
+  std::vector<uint32_t> node_of_state;
+  for (const State& state : walks_.states) {
+    WorkMeter::steps(1);
+    node_of_state.push_back(numbers.try_emplace(state.at.node, static_cast<uint32_t>(numbers.size())).first->second);
+  }
+  const SuccessorLists lists(numbers.size(), [&](const auto& add) {
+    for (uint32_t state = 0; state < walks_.states.size(); ++state) {
+      WorkMeter::steps(1);
+      for (const Move& move : walks_.moves_from(state)) {
+        if (move.arc != kNoIndex) add(node_of_state[state], node_of_state[move.to]);
+      }
+    }
+  });
+  const auto successors = [&](uint32_t node) { return lists.of(node); };
+  const auto reached = [&](uint32_t node) { return node == 0 || !lists.of(node).empty(); };
+  const std::vector<uint32_t> order = order_from_origin(numbers.size(), successors);
+  return std::ranges::count_if(order, reached) ==
+         std::ranges::count_if(std::views::iota(uint32_t{0}, static_cast<uint32_t>(numbers.size())), reached);
 }
 
 void StateGraph::find_components() {
   const auto state_count = static_cast<uint32_t>(walks_.states.size());
   absl::flat_hash_map<uint64_t, uint32_t> vertices;
-  space_.hold(space_.arc_count() * (64 + StrongComponents::kBytesPerVertex) +
+  space_.hold(space_.arc_count() * (24 + StrongComponents::kBytesPerVertex) +
               state_count * StrongComponents::kBytesPerVertex);
   vertex_of_arc_.assign(space_.arc_count(), kNoIndex);
   for (uint32_t state = 0; state < state_count; ++state) {
@@ -241,28 +277,17 @@ void StateGraph::unfold(uint32_t number) {
     if (is_final(walks_.states[move.to].at) && !space_.accepts(trails_.folds, candidate_.data())) continue;
     trails_.moves.push_back({trail_state({move.to, used}), move.arc});
   }
-  space_.hold((trails_.moves.size() - first) * 2 * sizeof(Move));
+  space_.hold((trails_.moves.size() - first) * sizeof(Move));
   trails_.states[number].first_move = first;
   trails_.states[number].end_move = static_cast<uint32_t>(trails_.moves.size());
 }
 
 // ---- The result ---------------------------------------------------------------------------------------------------
 
-// Kahn's algorithm, which leaves out the states on and behind a cycle.
 std::vector<uint32_t> StateGraph::topological_order() const {
-  std::vector<uint32_t> order, waiting(states().size());
-  for (uint32_t state = 0; state < states().size(); ++state) {
-    WorkMeter::steps(1);
-    for (const Move& move : moves_from(state)) ++waiting[move.to];
-  }
-  if (!finals().empty() && waiting[0] == 0) order.push_back(0);
-  for (size_t i = 0; i < order.size(); ++i) {
-    WorkMeter::steps(1);
-    for (const Move& move : moves_from(order[i])) {
-      if (--waiting[move.to] == 0) order.push_back(move.to);
-    }
-  }
-  return order;
+  if (finals().empty()) return {};
+  return order_from_origin(states().size(),
+                           [&](uint32_t state) { return moves_from(state) | std::views::transform(&Move::to); });
 }
 
 void StateGraph::append_fold_results(uint32_t final, std::vector<Value>* cells) const {

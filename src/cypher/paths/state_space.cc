@@ -37,6 +37,9 @@ StateSpace::StateSpace(PathAutomaton* automaton, const PathSummary& summary, gra
   for (const PathMeasure& measure : summary.measures) {
     if (measure.kind != PathMeasure::kTotal) is_total_only_[measure.fold] = false;
   }
+  for (uint32_t step = 0; step < automaton_.step_count(); ++step) {
+    first_alike_.push_back(step > 0 && have_same_arcs(step - 1, step) ? first_alike_.back() : step);
+  }
   arcs_.push_back({origin, graph::kNoId});
   inputs_.resize(input_count_);
   for (size_t i = 0; i < folds_.size(); ++i) {
@@ -46,9 +49,18 @@ StateSpace::StateSpace(PathAutomaton* automaton, const PathSummary& summary, gra
 
 // ---- Moves --------------------------------------------------------------------------------------------------------
 
+bool StateSpace::have_same_arcs(uint32_t step, uint32_t other) const {
+  const PathStep &a = *automaton_.step(step).pattern, &b = *automaton_.step(other).pattern;
+  const auto reads_alike = [&](const PathFold& fold) {
+    return fold.elements.by_step[step] == fold.elements.by_step[other];
+  };
+  return a.direction == b.direction && std::ranges::equal(a.types, b.types, {}, &Token::name, &Token::name) &&
+         a.conditions.empty() && b.conditions.empty() && std::ranges::all_of(summary_.folds, reads_alike);
+}
+
 StateSpace::ArcRange StateSpace::arcs_from(const ProductState& state) {
   if (!automaton_.may_go_on(state.place) || !automaton_.may_pass_through(state)) return {};
-  const auto [entry, is_new] = ranges_.try_emplace({state.node, state.place.step});
+  const auto [entry, is_new] = ranges_.try_emplace({state.node, first_alike_[state.place.step]});
   if (is_new) entry->second = read_arcs(state.node, state.place.step);
   return entry->second;
 }
@@ -196,11 +208,7 @@ uint32_t StateSpace::key_with(uint32_t key, size_t fold, const Value& value) {
   // A list or a text that grows with the path would give each path a state of its own.
   const bool collects = value.type() == ValueType::kList || value.type() == ValueType::kString;
   if (collects && summary_.folds[fold].shape.computes) throw NoSummary();
-  return extend_key(key, value);
-}
-
-uint32_t StateSpace::extend_key(uint32_t prefix, const Value& value) {
-  const auto [entry, is_new] = keys_.try_emplace({prefix, value}, static_cast<uint32_t>(keys_.size()));
+  const auto [entry, is_new] = keys_.try_emplace({key, value}, kFirstValueKey + static_cast<uint32_t>(keys_.size()));
   if (is_new) hold(2 * sizeof(*entry) + (value.fits_word() ? 0 : value.heap_bytes()));
   return entry->second;
 }
@@ -211,13 +219,12 @@ void StateSpace::add_row(SummaryRows* out, graph::NodeId end, uint64_t weight, u
   out->rows.push_back({end, weight, witness, out->cells.size()});
 }
 
-// Arrays and tables grow by doubling, so there must be room for twice as much again. The limit of 16 GiB keeps all
+// Arrays and tables grow by doubling, so there must be room for as much again. The limit of 16 GiB keeps all
 // indexes within 32 bits.
 void StateSpace::allow_more() {
   constexpr size_t kLeastStep = size_t{16} << 10, kMostBytes = size_t{16} << 30;
   const size_t wanted = held_ + std::max(kLeastStep, held_ / 16);
-  if (held_ > max_bytes_ || wanted > kMostBytes || !automaton_.context().memory().can_grow(2 * wanted))
-    throw NoSummary();
+  if (held_ > max_bytes_ || wanted > kMostBytes || !automaton_.context().memory().can_grow(wanted)) throw NoSummary();
   const size_t allowed = std::min<uint64_t>(wanted, max_bytes_);
   memory_.charge(allowed - std::exchange(allowed_, allowed));
 }

@@ -85,7 +85,11 @@ class StateSpace {
   void require_ordered(size_t fold, const graph::Value& value) const;
 
   // ---- Keys. Equal sequences of a place and of values get equal numbers.
-  uint32_t key_of(const Place& place) { return extend_key(kNoIndex, place_word(place)); }
+  uint32_t key_of(const Place& place) const {
+    const uint64_t key = uint64_t{place.rounds} * (automaton_.step_count() + 1) + place.step;
+    if (key >= kFirstValueKey) throw NoSummary();
+    return static_cast<uint32_t>(key);
+  }
   uint32_t key_with(uint32_t key, size_t fold, const graph::Value& value);
 
   // Counts memory for the statement. Throws NoSummary if it does not fit.
@@ -118,11 +122,9 @@ class StateSpace {
                         part.value.fits_word() ? part.value.word() : graph::hash_equivalent(part.value));
     }
   };
-  static graph::Value place_word(const Place& place) {
-    return graph::Value::integer(static_cast<int64_t>(uint64_t{place.step} << 32 | place.rounds));
-  }
+  static constexpr uint32_t kFirstValueKey = uint32_t{1} << 31;
   static int rank_any(Preference order, const graph::Value& a, const graph::Value& b);
-  uint32_t extend_key(uint32_t prefix, const graph::Value& value);
+  bool have_same_arcs(uint32_t step, uint32_t other) const;
   ArcRange read_arcs(graph::NodeId node, uint32_t step);
   void read_inputs(size_t fold, PathElements::Source source, std::span<const uint64_t> ids, size_t first_arc);
   void allow_more();
@@ -135,8 +137,9 @@ class StateSpace {
   MemoryAccount memory_;
   size_t held_ = 0, allowed_ = 0;
   std::vector<Fold> folds_;
-  std::vector<bool> is_total_only_;  // by fold
-  size_t input_count_ = 0;           // of all folds together
+  std::vector<bool> is_total_only_;    // by fold
+  size_t input_count_ = 0;             // of all folds together
+  std::vector<uint32_t> first_alike_;  // by step: the first step with the same arcs
   std::vector<Arc> arcs_;
   std::vector<graph::Value> inputs_;                                          // by arc and input
   absl::flat_hash_map<std::pair<graph::NodeId, uint32_t>, ArcRange> ranges_;  // by node and step

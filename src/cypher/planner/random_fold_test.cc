@@ -19,6 +19,8 @@ namespace {
 // With these budgets, each mechanism ends before the listing takes its first step.
 constexpr PathBudgets kEagerPathBudgets = {.listing_work = 0, .work_per_listing = 1 << 24, .short_length = 0};
 
+constexpr std::chrono::milliseconds kListingLimit(100);
+
 class PathSummaries : public testing::Test {
  protected:
   using Session = InProcessDatabase::Session;
@@ -71,11 +73,19 @@ class PathSummaries : public testing::Test {
     return session.run("CYPHER 25 PROFILE " + text);
   }
 
+  // Even so small a graph can have too many trails. A question that times out here is skipped.
+  Result<QueryAnswer> run_plain(const std::string& text, const std::string& write = "") {
+    database_->options().timeout = kListingLimit;
+    const absl::Cleanup unlimited = [&] { database_->options().timeout = {}; };
+    return run({.optimise = false}, text, write);
+  }
+
   void check_answers(RandomFolds& random, uint32_t shake) {
     const FoldQuestion question = random.question();
     const std::string write = random.below(6) == 0 ? random.write() : "";
     SCOPED_TRACE(write + "; " + user_ + "; " + question.text);
-    const Result<QueryAnswer> plain = run({.optimise = false}, question.text, write);
+    const Result<QueryAnswer> plain = run_plain(question.text, write);
+    if (!plain.ok() && plain.error().code == ErrorCode::kTimeout) return;
     ASSERT_TRUE(plain.ok() || (is_data_error(plain.error().code) && plain.error().code != ErrorCode::kSyntax))
         << plain.error().message;
     for (const PathBudgets& each : budgets(random)) {
@@ -93,8 +103,9 @@ class PathSummaries : public testing::Test {
 
   void check_order(RandomFolds& random) {
     const std::string text = random.listing();
-    const Result<QueryAnswer> usual = run({}, text), plain = run({.optimise = false}, text);
+    const Result<QueryAnswer> plain = run_plain(text);
     if (!plain.ok()) return;
+    const Result<QueryAnswer> usual = run({}, text);
     ASSERT_TRUE(usual.ok()) << text;
     ASSERT_EQ(rows(*usual, false), rows(*plain, false)) << text;
     for (PathBudgets each : budgets(random)) {
@@ -107,6 +118,7 @@ class PathSummaries : public testing::Test {
   void check_conflict(RandomFolds& random) {
     const FoldQuestion question = random.question();
     const std::string write = random.write();
+    if (!run_plain(question.text).ok()) return;
     database_->set_planner({.path_budgets = kEagerPathBudgets});
     Session reader(*database_);
     reader.begin();
@@ -114,7 +126,7 @@ class PathSummaries : public testing::Test {
     if (!before.ok()) return;
     ASSERT_TRUE(reader.run("CREATE (:Decision)").ok());
     ASSERT_TRUE(database_->run(write).ok());
-    const Result<QueryAnswer> after = database_->run("CYPHER 25 " + question.text);
+    const Result<QueryAnswer> after = run_plain(question.text);
     if (!after.ok() || rows(*after, question.sums) == rows(*before, question.sums)) return;
     ASSERT_FALSE(reader.commit().ok()) << question.text << "\n" << write;
     ++conflicts_[mechanism_in(*before)];

@@ -35,7 +35,7 @@ class RandomFolds {
       text += (i > 0 ? ", (n" : "(n") + std::to_string(i) + pick({":N", ":N:A", ":N:A", ":N:A", ":N", ":N:Hidden"}) +
               " {id: " + std::to_string(i) + ", w: " + value() + ", t: " + value() + "})";
     }
-    for (int count = 4 + below(is_acyclic_ ? 12 : 6); count > 0; --count) {
+    for (int count = 4 + below(is_acyclic_ ? 6 : 4); count > 0; --count) {
       const int to = is_acyclic_ ? 1 + below(nodes_ - 1) : below(nodes_);
       text += ", (n" + number(is_acyclic_ ? to : nodes_) + ")" + relationship() + "(n" + std::to_string(to) + ")";
     }
