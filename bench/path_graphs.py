@@ -72,7 +72,7 @@ def transfers(rng: random.Random, scale: float) -> Graph:
     links = [Link(a, b, rng.randrange(40_000), rng.randint(1, 10_000)) for a, b in pairs if a != b]
     graph = Graph("Account", size, "SENT", ("minute", "amount"), links)
     far = [account for account, hops in fewest_hops_in_time(graph.forward, 0).items() if hops <= 6]
-    graph.parameters = {"suspect": 0, "receiver": far[-1]}
+    graph.parameters = {"suspect": 0, "receiver": far[-1], "dealer": 20}
     return graph
 
 

@@ -82,8 +82,8 @@ def money_trail(g: Graph) -> Rows:
 
 
 def rings(g: Graph) -> Rows:
-    suspect = g.parameters["suspect"]
-    last, found = g.forward[suspect], []
+    dealer = g.parameters["dealer"]
+    last, found = g.forward[dealer], []
     for length in range(2, 6):
         last = [
             after
@@ -91,7 +91,7 @@ def rings(g: Graph) -> Rows:
             for after in g.forward[link.end]
             if link.first < after.first and 0.8 * link.second <= after.second <= link.second
         ]
-        found += [length for link in last if link.end == suspect]
+        found += [length for link in last if link.end == dealer]
     return list(Counter(found).items())
 
 
@@ -220,7 +220,7 @@ QUESTIONS = [
     Question(
         "rings",
         "Account",
-        f"MATCH {SUSPECT}-[ts:SENT*2..5]->(a) WHERE {IN_TIME} AND all(i IN range(1, size(ts) - 1) "
+        f"MATCH (a:Account {{id: $dealer}})-[ts:SENT*2..5]->(a) WHERE {IN_TIME} AND all(i IN range(1, size(ts) - 1) "
         "WHERE 0.8 * ts[i - 1].amount <= ts[i].amount <= ts[i - 1].amount) RETURN size(ts), count(*)",
         rings,
     ),

@@ -109,8 +109,9 @@ bool PathShortcutRunner::take_turn(bool must_decide) {
 // The listing decides by SearchContext::work when to look for dead ends, so this work is kept out of it.
 void PathShortcutRunner::run_shortcuts(uint64_t work) {
   if (shortcuts_ == nullptr) {
+    const PathShortcuts::Limits limits{plan_.budgets.remembered_relationships, plan_.budgets.state_bytes};
     shortcuts_ = std::make_unique<PathShortcuts>(search_.forward(), search_.backward(), plan_.summary,
-                                                 plan_.to_is_bound ? kNoSlot : plan_.to, plan_.budgets);
+                                                 plan_.to_is_bound ? kNoSlot : plan_.to, limits);
   }
   if (!std::exchange(has_started_, true)) shortcuts_->start(task_);
   const uint64_t before = shared_.work;

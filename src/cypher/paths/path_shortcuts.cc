@@ -20,11 +20,11 @@ bool PathShortcuts::are_planned(const SearchPattern& forward, const SearchPatter
 }
 
 PathShortcuts::PathShortcuts(PathAutomaton* forward, PathAutomaton* backward, const PathSummary* summary, Slot end,
-                             const PathBudgets& budgets)
+                             const Limits& limits)
     : summary_(summary),
       automaton_(summary != nullptr && summary->backward ? *backward : *forward),
       end_(end),
-      budgets_(budgets),
+      limits_(limits),
       signs_backward_(has_signed_tests(backward->pattern())) {
   GRAFT_CHECK(!signs_backward_ || !has_signed_tests(forward->pattern()));
   if (signs_backward_ || has_signed_tests(forward->pattern())) signs_.emplace(signs_backward_ ? backward : forward);
@@ -82,7 +82,7 @@ void PathShortcuts::run(uint64_t until) {
 StateSpace* PathShortcuts::space() {
   const bool backward = summary_->backward;
   return &space_.emplace(&automaton_, *summary_, backward ? task_.to : task_.from, backward ? task_.from : task_.to,
-                         budgets_.state_bytes);
+                         limits_.state_bytes);
 }
 
 // Returns false if the phase has only paused.
@@ -90,7 +90,7 @@ bool PathShortcuts::run_phase(uint64_t until) {
   if (phase_ == Phase::kSigns) return signs_->run(until);
   if (phase_ == Phase::kTreeTest) return run_tree_test(until);
   if (phase_ == Phase::kStateGraph) return run_state_graph(until);
-  if (!best_first_) best_first_.emplace(space(), budgets_.remembered_relationships, task_.round_trips);
+  if (!best_first_) best_first_.emplace(space(), limits_.remembered_relationships, task_.round_trips);
   if (!best_first_->run(until)) return false;
   best_first_->write_rows(&rows_);
   answered_by_ = Mechanism::kBestFirst;
@@ -118,7 +118,7 @@ bool PathShortcuts::run_tree_test(uint64_t until) {
 }
 
 bool PathShortcuts::run_state_graph(uint64_t until) {
-  if (!graph_) graph_.emplace(space(), budgets_.remembered_relationships);
+  if (!graph_) graph_.emplace(space(), limits_.remembered_relationships);
   if (!graph_->build(until)) return false;
   if (summary_->positions.empty()) roll_up_.emplace(&*space_, *graph_, end_).write_rows(&rows_);
   else write_positions(&*space_, *graph_, &rows_);

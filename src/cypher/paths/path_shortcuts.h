@@ -12,7 +12,6 @@
 #include "cypher/paths/path_selection.h"
 #include "cypher/paths/reach.h"
 #include "cypher/paths/state_passes.h"
-#include "cypher/plan/planner_options.h"
 
 namespace graft::cypher {
 
@@ -23,12 +22,16 @@ class PathShortcuts {
     graph::NodeId to = graph::kNoId;  // kNoId: any
     bool round_trips = true;
   };
+  struct Limits {
+    uint32_t remembered_relationships = 0;  // at most 64
+    uint64_t state_bytes = 0;
+  };
   enum class Mechanism : uint8_t { kNone, kBestFirst, kStateGraph };
 
   // The automata are those of the pattern and of its mirror image. `summary` may be null. `end` is the slot of an open
   // end, or kNoSlot.
   PathShortcuts(PathAutomaton* forward, PathAutomaton* backward, const PathSummary* summary, Slot end,
-                const PathBudgets& budgets);
+                const Limits& limits);
   // Whether a search has anything for this class to do.
   static bool are_planned(const SearchPattern& forward, const SearchPattern& backward, const PathSummary* summary);
 
@@ -57,7 +60,7 @@ class PathShortcuts {
   const PathSummary* summary_;
   PathAutomaton& automaton_;  // in the direction of the summary
   const Slot end_;
-  const PathBudgets budgets_;
+  const Limits limits_;
   std::optional<SignCheck> signs_;
   bool signs_backward_ = false;
 

@@ -188,13 +188,6 @@ void distribute_selected(GraphEdge* edge, QueryGraph* g, PlanDraft* draft) {
 
 }  // namespace
 
-std::optional<ElementTest> element_test_of(const Expr* e) {
-  const bool not_any = e->kind == ExprKind::kNot && e->children[0]->kind == ExprKind::kAny;
-  if (not_any) e = e->children[0];
-  if (!not_any && e->kind != ExprKind::kAll && e->kind != ExprKind::kNone) return std::nullopt;
-  return ElementTest{e->slot, e->children[0], e->children[1], e->kind != ExprKind::kAll};
-}
-
 Slot edge_of_inner_nodes(const Expr* list) {
   const Expr* path = list->kind == ExprKind::kSlice ? argument_of_call(list->children[0], "nodes") : nullptr;
   return path != nullptr && path->kind == ExprKind::kPath ? path->children[1]->slot : kNoSlot;

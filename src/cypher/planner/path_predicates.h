@@ -6,18 +6,10 @@
 #include <optional>
 #include <span>
 
+#include "cypher/plan/element_predicate.h"
 #include "cypher/planner/join_order/query_graph.h"
 
 namespace graft::cypher {
-
-// all(), none() or NOT any(): true if and only if each element passes a test.
-struct ElementTest {
-  Slot variable;
-  const Expr* list;
-  Expr* predicate;
-  bool negated;  // the predicate has to be false
-};
-std::optional<ElementTest> element_test_of(const Expr* e);
 
 // If the list is the nodes that a variable-length edge passes through: the slot of that edge. Else kNoSlot.
 Slot edge_of_inner_nodes(const Expr* list);

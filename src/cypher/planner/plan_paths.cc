@@ -117,9 +117,10 @@ graph::Direction common_direction(const GraphEdge& e) {
   return std::ranges::all_of(e.inner->edges, agrees) ? first : graph::Direction::kBoth;
 }
 
-// Whether the pattern is one chain in one direction, with several variable lengths that must not share a relationship.
+// Whether the pattern is one chain in one direction, that is a single variable length or has several that must not
+// share a relationship.
 bool is_chain_of_paths(const QueryGraph& g, uint64_t short_length) {
-  if (g.edges.size() < 2 || g.nodes.size() != g.edges.size() + 1 || planned_as_written(g)) return false;
+  if (g.edges.empty() || g.nodes.size() != g.edges.size() + 1 || planned_as_written(g)) return false;
   const graph::Direction direction = common_direction(g.edges[0]);
   std::vector<bool> before(g.edges.size());
   uint64_t variable = 0, length = 0;
@@ -132,7 +133,7 @@ bool is_chain_of_paths(const QueryGraph& g, uint64_t short_length) {
     variable += e.kind == EdgeKind::kSimple ? 0 : 1;
     length += std::min(e.length.max.value_or(kUnbounded), short_length + 1);
   }
-  return direction != graph::Direction::kBoth && variable > 1 && length > short_length;
+  return direction != graph::Direction::kBoth && (variable > 1 || variable == g.edges.size()) && length > short_length;
 }
 
 bool merges_rows(std::span<Clause* const> clauses) {
@@ -150,6 +151,7 @@ bool merges_rows(std::span<Clause* const> clauses) {
 
 // Two searches for parts of a chain would each have to list their paths, to compare the relationships. One search can
 // answer with a summary. It starts at an end that is known or has a key, unless a node in between is such a start too.
+// The estimates would avoid a start with very many paths, although a summary does not list them.
 void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, std::vector<MatchStep>* steps) {
   if (!draft_.uses(Optimisation::kPathPruning) || !draft_.uses(Optimisation::kPathSummaries) ||
       !is_chain_of_paths(g, options_.path_budgets.short_length) || !merges_rows(builder_.following_clauses()) ||
@@ -173,6 +175,10 @@ void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, st
   }
   if (starts.empty()) return;
   const bool reversed = !starts.contains(g.edges.front().from);
+  if (g.edges.size() == 1) {
+    const bool starts_there = steps->size() == chain.size() + 1 && steps->back().reversed == reversed;
+    if (starts_there || starts.size() > 1 || g.edges[0].needs_both_ends) return;
+  }
   for (int i = 0, count = static_cast<int>(g.edges.size()); i < count; ++i)
     chain.push_back({.kind = MatchStep::kExpand, .edge = reversed ? count - 1 - i : i, .reversed = reversed});
   *steps = std::move(chain);

@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/plan/element_predicate.h"
 #include "cypher/plan/expression_traits.h"
 #include "cypher/planner/join_order/query_graph.h"
-#include "cypher/planner/path_predicates.h"
 #include "cypher/planner/rewrite/fold_shape.h"
 #include "cypher/semantic/analyzer.h"
 
