@@ -58,16 +58,16 @@ describe('a plan', () => {
 describe('the account of an import', () => {
   const text = `n\n${'1\n'.repeat(2500)}`;
   const { rows } = tableOf(text);
-  const failingAt = async (batch: number, code: string, account: Account = { done: 0, others: [] }) => {
+  const failingAt = async (batch: number, _effect?: string, account: Account = { done: 0, others: [] }) => {
     const sent: (string | undefined)[] = [];
     const write: Write = async (_statement, _parameters, range) =>
-      sent.push(range) === batch ? Promise.reject({ code, message: 'No' }) : [];
+      sent.push(range) === batch ? Promise.reject({ message: 'No', diagnosticRecord: { _effect } }) : [];
     for await (account of importRows(script(text), rows, write, account));
     return { sent, account, said: report(account, rows).join(' ') };
   };
 
   it('says what is in after a refusal, and goes on from there', async () => {
-    const { account, said } = await failingAt(2, 'Neo.TransientError.General.DatabaseUnavailable');
+    const { account, said } = await failingAt(2, 'none');
     expect(said).toBe(
       'Imported 1,000 of 2,500 rows, from rows 2 to 1,001. They stay. Not imported: rows 1,002 to 2,501.',
     );
@@ -76,12 +76,9 @@ describe('the account of an import', () => {
       said: 'Imported 2,500 rows.',
     });
   });
-  it.each(['ServiceUnavailable', 'Neo.DatabaseError.Transaction.TransactionCommitFailed'])(
-    'claims nothing about a batch that ended with %s',
-    async (code) => {
-      const { sent, said } = await failingAt(1, code);
-      expect(sent).toHaveLength(1);
-      expect(said).toMatch(/^It is not known whether the batch of rows 2 to 1,001 was committed/);
-    },
-  );
+  it.each(['unknown', undefined])('claims nothing about a batch whose error has the effect %s', async (effect) => {
+    const { sent, said } = await failingAt(1, effect);
+    expect(sent).toHaveLength(1);
+    expect(said).toMatch(/^It is not known whether the batch of rows 2 to 1,001 was committed/);
+  });
 });

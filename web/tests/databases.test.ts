@@ -194,11 +194,8 @@ describe.skipIf(!ready)('databases in the page', () => {
     await theirs.getByRole('link', { name: 'History' }).click();
     await theirs.getByText('You may not see this history').waitFor();
     await theirs.getByRole('tab', { name: 'Snapshots' }).click();
-    await theirs.getByRole('button', { name: 'New snapshot…' }).click();
-    await theirs.getByLabel('Name', { exact: true }).fill('mine');
-    await theirs.keyboard.press('Enter');
-    await theirs.getByText('For this you need the privilege CREATE DATABASE').waitFor();
-    await theirs.keyboard.press('Escape');
+    await theirs.getByText('you need the privilege CREATE DATABASE').waitFor();
+    expect(await theirs.getByRole('button', { name: 'New snapshot…' }).count()).toBe(0);
     await theirs.getByRole('tab', { name: 'Dropped databases' }).click();
     await theirs.getByText('Only administrators can see dropped databases').waitFor();
     await theirs.getByRole('link', { name: 'Access' }).click();

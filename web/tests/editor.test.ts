@@ -48,7 +48,7 @@ describe.skipIf(!ready)('the editor', () => {
     await run(at.page, ':auto UNWIND [1, 2] AS i\nCALL (i) { CREATE (:Auto) } IN TRANSACTIONS\nRETURN count(*) + 5');
     await shows('7');
     await run(at.page, ':param x: 1 + 1\n:param y:"a: b"\n:params {"a": 1, "b c": [1.0, "\\/"]}\n:params');
-    await shows('x', '2', 'y', 'a: b', 'a', '1', 'b c', '[1.0,"/"]');
+    await shows('x', '2', 'y', 'a: b', 'a', '1', 'b c', '[1.0, "/"]');
     await run(at.page, ':dbs');
     await at.page.getByRole('row', { name: /system.*online/ }).waitFor();
     for (const command of [':queries', ':sysinfo']) {

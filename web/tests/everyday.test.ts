@@ -110,7 +110,7 @@ describe.skipIf(!ready)('the query page', () => {
     await run(page, ':help');
     await expect.poll(cells, patient).toContain(':param NAME => VALUE');
     await run(page, ":param day => date('2026-01-31')\n:param {n: 1 + 1, s: '2'}\nRETURN $day.month, $n * 2, $s + $s");
-    await expect.poll(cells, patient).toEqual(['1', '4', '22']);
+    await expect.poll(cells, patient).toEqual(['1', '4', '"22"']);
     await run(page, ':param clear\n:param a 1.0\n:param');
     await expect.poll(cells, patient).toEqual(['a', '1.0']);
     await run(page, ':use nowhere');
@@ -125,7 +125,7 @@ describe.skipIf(!ready)('the query page', () => {
   it('writes floats and durations as the server does', async () => {
     const durations = ['P1M', 'P1Y2M3DT4H', 'PT0S', 'PT0.5S', 'PT10S', 'PT-1.5S', 'P-1D', 'PT1M0.01S'];
     await run(page, `RETURN 1.0, [2.0, 2], ${durations.map((text) => `duration('${text}')`).join(', ')}`);
-    await expect.poll(cells, patient).toEqual(['1.0', '[2.0,2]', ...durations]);
+    await expect.poll(cells, patient).toEqual(['1.0', '[2.0, 2]', ...durations]);
   });
 
   it('wraps long lines', async () => {

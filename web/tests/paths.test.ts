@@ -13,7 +13,9 @@ it('bends every relationship among nodes in a row around the nodes between its e
       const places = Object.fromEntries(ids.map((id, i) => [id, { x: i * gap, y: i * gap * 0.3 }]));
       const lines = ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => ({ from, to })));
       const bends = bendsOf(places, lines, () => false);
-      expect(lines.filter((line, at) => runsBehindNode(places, line, bends[at]))).toEqual([]);
+      expect(
+        lines.filter(({ from, to }, at) => runsBehindNode(Object.values(places), places[from], places[to], bends[at])),
+      ).toEqual([]);
       const courses = lines.map(({ from, to }, at) => `${[from, to].sort()} ${from < to ? bends[at] : -bends[at]}`);
       expect(new Set(courses).size).toBe(lines.length);
     }

@@ -76,6 +76,7 @@ it.skipIf(!ready)('says that statistics are off, and which member gave none', as
   const sites = await Promise.all([1, 2].map((id) => serve([`${servers.host(id)}:7687`])));
   try {
     await servers.start({ 2: { statement_statistics: false } });
+    await servers.query(1, 'MATCH (n) RETURN n'); // only a row of the statistics can name a member
     const said: string[] = [];
     for (const site of sites) {
       const { page } = await visit(browser, { ...site, url: `${site.url}#/performance` });

@@ -1,8 +1,8 @@
 import neo4j from 'neo4j-driver-lite';
 import { describe, expect, it } from 'vitest';
-import { consequenceOf, MovedError, readFailure, readNotice, titleOf } from '../src/bolt/errors';
+import { consequenceOf, MovedError, readFailure, readNotice, titleOf, UnansweredWrite } from '../src/bolt/errors';
 import { addressIn } from '../src/bolt/discovery';
-import { fromInput, toDisplayText, toJsonText, toText } from '../src/bolt/values';
+import { fromInput, toDisplayText, toExportedJson, toJsonText, toText } from '../src/bolt/values';
 import { inScript, replaceAt, split } from '../src/cypher/script';
 import { GraphData } from '../src/graph/data';
 import { grow, layout as looks, type Box, type Line } from '../src/graph/layout';
@@ -54,9 +54,7 @@ describe('errors', () => {
     expect(readFailure(new MovedError(unknownName, 8))).toMatchObject({ column: 31, offset: 30 });
   });
   it('say what is not known after a lost write', () => {
-    expect(consequenceOf({ code: 'ServiceUnavailable', message: '', status: '' }, true)).toContain(
-      'whole or not at all',
-    );
+    expect(consequenceOf(readFailure(new UnansweredWrite()), true)).toContain('is not known');
   });
   it('have quieter relatives: names that the database does not have', () => {
     const description = 'One of the labels ... (the missing label name is: Aple). Did you mean `Apple`?';
@@ -71,7 +69,8 @@ describe('errors', () => {
 
 describe('values', () => {
   it('keep integers that JSON cannot hold', () => {
-    expect(toJsonText([1n, 9007199254740993n, NaN])).toBe('[1,"9007199254740993","NaN"]');
+    expect(toExportedJson([1n, 9007199254740993n, NaN])).toBe('[1,"9007199254740993","NaN"]');
+    expect(toJsonText([9007199254740993n])).toBe('[9007199254740993]');
   });
   it('show floats as floats, at any depth', () => {
     expect([1, -0, 2.5, 1e21, -Infinity, 1n].map(toText)).toEqual(['1.0', '-0.0', '2.5', '1e+21', '-Infinity', '1']);

@@ -107,6 +107,7 @@ export class Sample {
       applied: commit - (m.behind ?? 0),
       lag: m.behind ?? 0,
       reason: null,
+      problems: [],
     }));
   }
 
@@ -128,7 +129,7 @@ export class Sample {
           graph: '*',
         })),
       );
-    if (text.includes('listRaftNodes')) return records([]);
+    if (text.includes('listRaftNodes')) return table([], []);
     if (text.includes('listRaftHealth')) return records(this.health(member));
     if (/listActivity|listBackupStatus|apoc\.(trigger|periodic)\.list/.test(text)) return table([], []);
     if (text.includes('listRaftEvents')) {

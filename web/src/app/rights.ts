@@ -1,16 +1,19 @@
 // The user's privileges, as far as they decide which actions the page offers. The server checks each statement itself.
 import { signal } from '@preact/signals';
 import { system, type Connections } from '../bolt/connections';
+import { readFormat } from '../cluster/source';
 import { isPast } from '../database/name';
+import { authDisabled } from './session';
 
 // The privileges, as SHOW PRIVILEGES names them, of which an activity needs at least one.
 const needs = {
-  read: /^(traverse|match|graph_actions)$/,
+  read: /^(traverse|match|merge|graph_actions)$/,
   write: /^(write|merge|(create|delete)_element|(set|remove)_label|set_property|graph_actions)$/,
   create: /^(write|merge|create_element|graph_actions)$/,
-  edit: /^(write|set_property|graph_actions)$/,
+  edit: /^(write|merge|set_property|graph_actions)$/,
   index: /^((create_)?(index|constraint)|database_actions)$/,
   dropIndex: /^((drop_)?(index|constraint)|database_actions)$/,
+  past: /^(read_history|database_actions)$/,
   copy: /^(create_database|database_management|dbms_actions)$/,
 };
 export type Activity = keyof typeof needs;
@@ -19,26 +22,38 @@ interface Privilege {
   access: 'GRANTED' | 'DENIED';
   action: string;
   graph: string; // a name, * or HOME
+  role: string;
 }
 
-const rights = signal<{ privileges: Privilege[]; home: string } | null>(null); // null: the server has not told
+const firstFormatWithReadHistory = 10; // before it, every reader may read the past
+
+// Null if the server has not told, or checks no privileges.
+const rights = signal<{ privileges: Privilege[]; home: string; format: number } | null>(null);
 
 export const readRights = async (connections: Connections): Promise<void> => {
-  const privileges = await connections.ask(system, 'SHOW USER PRIVILEGES YIELD access, action, graph');
+  if (authDisabled.peek()) return;
+  const privileges = await connections.ask(system, 'SHOW USER PRIVILEGES YIELD access, action, graph, role');
   const [home] = await connections.ask(system, 'SHOW HOME DATABASE YIELD name');
-  rights.value = { privileges: privileges as unknown as Privilege[], home: String(home?.name) };
+  const format = await readFormat(connections).catch(() => 0);
+  rights.value = { privileges: privileges as unknown as Privilege[], home: String(home?.name), format };
 };
 
 export const isGranted = (activity: Activity, database: string): boolean => {
   if (!rights.value) return true;
-  const { privileges, home } = rights.value;
+  const { privileges, home, format } = rights.value;
+  if (activity === 'past' && format < firstFormatWithReadHistory) return true;
   const applies = ({ action, graph }: Privilege) =>
     needs[activity].test(action) &&
     (graph === '*' || (graph === 'HOME' ? home : graph).toLowerCase() === database.toLowerCase());
   const found = privileges.filter(applies);
   // Other denials may concern only some labels or properties.
-  const deniesAll = found.some(({ access, action }) => access === 'DENIED' && /^write$|_actions$/.test(action));
-  return !deniesAll && found.some(({ access }) => access === 'GRANTED');
+  const deniesAll = found.some(
+    ({ access, action }) => access === 'DENIED' && /^(write|read_history)$|_actions$/.test(action),
+  );
+  // Administrators may read the past without a grant.
+  const isImplied =
+    activity === 'past' && privileges.some(({ role, action }) => role === 'admin' || action === 'dbms_actions');
+  return !deniesAll && (isImplied || found.some(({ access }) => access === 'GRANTED'));
 };
 
 // Whether a change of this kind can succeed in the database, whose name may have a moment.

@@ -61,6 +61,7 @@ export class Connections {
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
   private tokenUser = '';
+  private passwordChange: Promise<unknown> = Promise.resolve();
 
   constructor(login: Login) {
     this.login = login;
@@ -81,6 +82,7 @@ export class Connections {
   }
   // Whether the server refuses a new login with these credentials. An open connection gets vaguer errors.
   async isRefused(): Promise<boolean> {
+    await this.passwordChange; // meanwhile the server may refuse both the old and the new password
     const fresh = new Connections(this.login);
     return fresh
       .ask(system, 'CALL db.ping()')
@@ -93,7 +95,12 @@ export class Connections {
   moveTo(address: string) {
     this.login = { ...this.login, address };
   }
-  async changePassword(current: string, next: string) {
+  changePassword(current: string, next: string): Promise<void> {
+    const change = this.replacePassword(current, next);
+    this.passwordChange = change.catch(() => {});
+    return change;
+  }
+  private async replacePassword(current: string, next: string) {
     await this.write(system, 'CALL dbms.security.changePassword($current, $next)', { current, next });
     this.login = { address: this.home, user: this.user, password: next };
     await this.close();

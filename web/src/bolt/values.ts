@@ -8,7 +8,14 @@ export const isRelationship = neo4j.isRelationship as (value: unknown) => value 
 export const isPath = neo4j.isPath as (value: unknown) => value is Path;
 
 // The driver stores a map's entries by assignment, which would take the key __proto__ for the object's prototype.
-if (typeof window !== 'undefined') delete (Object.prototype as { __proto__?: unknown }).__proto__;
+// All other uses of __proto__ work as before: the driver's own errors need them.
+if (typeof window !== 'undefined')
+  Object.defineProperty(Object.prototype, '__proto__', {
+    set(this: object, value: object) {
+      if (!isPlainObject(this)) Object.setPrototypeOf(this, value);
+      else Object.defineProperty(this, '__proto__', { value, enumerable: true, writable: true, configurable: true });
+    },
+  });
 
 const isPlainObject = (value: object) => {
   const prototype = Object.getPrototypeOf(value);

@@ -114,6 +114,11 @@ const stateOf = (health: Parameters[], events: Parameters[]): ClusterState => {
   };
 };
 
+export const readFormat = async (connections: Connections): Promise<number> => {
+  const [row] = await connections.ask(system, 'CALL db.bolt.getRaftStatus()');
+  return JSON.parse(String(row.status)).format;
+};
+
 export const addressOf = ({ ip, boltPort, advertised }: Member) =>
   advertised ?? `${ip.includes(':') ? `[${ip}]` : ip}:${boltPort}`;
 

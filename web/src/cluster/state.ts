@@ -7,7 +7,7 @@ import { toast } from '../ui/overlay';
 import { addressOf, readCluster, type ClusterState } from './source';
 
 const interval = 1000; // ms
-const mostRefusals = 3; // in a row, because this page's own change of the password causes some too
+const mostLogins = 3; // that are tried when polls fail, to find out whether the sign-in has ended
 
 export const cluster = signal<ClusterState | null>(null);
 export const lost = signal(''); // why the cluster's state is not known at the moment
@@ -27,9 +27,9 @@ const take = (now: ClusterState) => {
   lost.value = '';
 };
 
-// `first` is the first error that the open connection got. A refused login never says why.
-const reasonOfEnd = (first: Failure): string =>
-  /Forbidden/.test(first.code)
+// `failure` is the error that the open connection got. A refused login never says why.
+const reasonOfEnd = (failure: Failure): string =>
+  /Forbidden/.test(failure.code)
     ? 'Your sign-in has ended, because your user was suspended or dropped. Ask an administrator.'
     : 'Your sign-in has ended, because your password was changed, or your user was suspended or dropped.';
 
@@ -38,20 +38,24 @@ effect(() => {
   if (!open) return;
   let ended = false;
   let timer = 0;
-  let refusals: Failure[] = [];
+  let failures = 0; // in a row
+  // The driver reports a refused login of a pooled connection as a lost connection, so any failure may be a refusal.
+  const fail = async (failure: Failure) => {
+    if (signInEnded.peek()) return;
+    const isEarly = ++failures <= mostLogins;
+    const isRefusal = /Unauthorized|CredentialsExpired/.test(failure.code);
+    if ((isEarly || isRefusal) && (await open.isRefused())) signInEnded.value = reasonOfEnd(failure);
+    else if (/ServiceUnavailable/.test(failure.code)) lost.value = 'No member answers';
+    else if (!isEarly || !/\.Security\./.test(failure.code)) lost.value = failure.message;
+  };
   const look = async () => {
     if (!document.hidden) {
       try {
         const now = await readCluster(open, cluster.peek());
-        refusals = [];
+        failures = 0;
         if (!ended) take(now);
       } catch (error) {
-        const failure = readFailure(error);
-        if (/\.Security\./.test(failure.code)) {
-          if (refusals.push(failure) === mostRefusals && (await open.isRefused()))
-            signInEnded.value = reasonOfEnd(refusals[0]);
-          else if (refusals.length > mostRefusals && !signInEnded.peek()) lost.value = failure.message;
-        } else if (!ended) lost.value = /ServiceUnavailable/.test(failure.code) ? 'No member answers' : failure.message;
+        if (!ended) await fail(readFailure(error));
       }
     }
     if (!ended) timer = window.setTimeout(look, interval);

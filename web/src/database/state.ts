@@ -80,13 +80,22 @@ export const chooseDatabase = async (connections: Connections, wanted: string): 
   return name;
 };
 
-// Every user has access to the default home database, but may be allowed to read only another one.
-export const homeDatabase = async (connections: Connections): Promise<string> => {
-  await readRights(connections).catch(() => {});
-  const all = await connections.ask(
+// The home database comes first, and other composite databases come last.
+const readChoices = (connections: Connections) =>
+  connections.ask(
     system,
-    "SHOW DATABASES YIELD name, type, home WHERE type <> 'system' RETURN name, type ORDER BY home DESC, name",
+    "SHOW DATABASES YIELD name, type, home WHERE type <> 'system' " +
+      "RETURN name, type ORDER BY home DESC, type = 'composite', name",
   );
+
+// Falls back to another database if the user's home database is dropped or forbidden.
+export const homeDatabase = async (connections: Connections): Promise<string> =>
+  String((await readChoices(connections))[0]?.name ?? system);
+
+// Every user has access to the default home database, but may be allowed to read only another one.
+const startingDatabase = async (connections: Connections): Promise<string> => {
+  await readRights(connections).catch(() => {});
+  const all = await readChoices(connections);
   const readable = all.find(({ name, type }) => type === 'composite' || isGranted('read', String(name)));
   return String((readable ?? all[0])?.name ?? system);
 };
@@ -95,7 +104,7 @@ export const openFirstDatabase = async (connections: Connections) => {
   const remembered = String(load(keyFor(connections), ''));
   const found = remembered && (await probe(connections, remembered).catch(() => null));
   if (found) return enter(connections, ...found);
-  const home = await homeDatabase(connections);
+  const home = await startingDatabase(connections);
   const [name, failure] = await probe(connections, home).catch((error) => [home, readFailure(error)] as const);
   enter(connections, name, failure);
   if (!remembered || remembered === name) return;

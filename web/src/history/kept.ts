@@ -2,6 +2,7 @@
 import { connections } from '../app/session';
 import { system, type Parameters } from '../bolt/connections';
 import { isForbidden, readFailure } from '../bolt/errors';
+import { readFormat } from '../cluster/source';
 import { timeOf } from './source';
 
 export interface Kept {
@@ -18,13 +19,13 @@ export const neededFormat = 4;
 
 // If the format cannot be read, assume that it suffices: a statement that needs a newer format reports that itself.
 export const hasNeededFormat = (): Promise<boolean> =>
-  connections()
-    .ask(system, 'CALL db.bolt.getRaftStatus()')
-    .then(([row]) => JSON.parse(String(row.status)).format >= neededFormat)
+  readFormat(connections())
+    .then((format) => format >= neededFormat)
     .catch(() => true);
 
 export const toCopy = 'the privilege CREATE DATABASE and the right to read the whole graph';
-export const toRestore = 'the rights of db.dropDB: to read and write the whole graph, and to drop its schema';
+export const toRestore =
+  'READ HISTORY and the rights of db.dropDB: to read and write the whole graph, and to drop its schema';
 
 // Replaces a Forbidden error with a list of all required rights. The server names only the first missing privilege.
 export const needs = (rights: string) => (error: unknown) => {

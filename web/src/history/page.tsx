@@ -1,7 +1,7 @@
 // The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
 // commit. All batches of a statement share one row. Further tabs list the snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
-import { mayChange } from '../app/rights';
+import { isGranted, mayChange } from '../app/rights';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
 import { isForbidden, type Failure } from '../bolt/errors';
@@ -109,16 +109,18 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
         )}
       </div>
       <div class="acts">
-        <Button
-          class="quiet"
-          aria-label={`See before ${kind} ${txId}`}
-          title={`The graph as it was before this ${kind}`}
-          disabled={isIncomplete}
-          onClick={() => lookBefore(database, target)}
-        >
-          See before
-        </Button>
-        {mayChange('write', database) && (
+        {isGranted('past', database) && (
+          <Button
+            class="quiet"
+            aria-label={`See before ${kind} ${txId}`}
+            title={`The graph as it was before this ${kind}`}
+            disabled={isIncomplete}
+            onClick={() => lookBefore(database, target)}
+          >
+            See before
+          </Button>
+        )}
+        {isGranted('past', database) && mayChange('write', database) && (
           <Button
             aria-label={`Undo ${kind} ${txId}…`}
             disabled={!undoable}
@@ -222,6 +224,9 @@ const Commits = ({ database }: { database: string }) => {
         </div>
       )}
       {failure && <Refusal database={database} failure={failure} retry={toNewest} />}
+      {value && !isGranted('past', database) && (
+        <p class="note">To see an earlier state or to undo a commit, you need the privilege READ HISTORY.</p>
+      )}
       {value && !kept && <Empty database={database} window={value.window} />}
       {value && kept > 0 && (
         <section aria-labelledby="commits">

@@ -1,7 +1,7 @@
 // The snapshots of a database: making, opening, copying, restoring and dropping them.
 import { useState } from 'preact/hooks';
 import { Field } from '../access/fields';
-import { isGranted } from '../app/rights';
+import { isGranted, type Activity } from '../app/rights';
 import { go } from '../app/routes';
 import { connections, session } from '../app/session';
 import { tell, toPresent } from '../database/banner';
@@ -88,19 +88,23 @@ const Acts = (props: OneProps) => {
   const { name } = props.snapshot;
   const state = `${props.database}@${name}`;
   const open = () => chooseDatabase(connections(), state).then(() => go('query'), tell);
+  const may = (activity: Activity) => isGranted(activity, props.database);
+  const mayRestore = may('past') && may('write') && may('dropIndex');
   const actions = (event: Event) =>
     openMenu(event, [
-      { text: 'Copy to a new database…', run: () => openCopy(state) },
-      { text: 'Restore…', run: () => openDialog('Restore', <Restore {...props} />) },
-      '-',
-      { text: 'Drop…', bad: true, run: () => openDialog('Drop the snapshot', <Drop {...props} />) },
+      may('copy') && may('past') && { text: 'Copy to a new database…', run: () => openCopy(state) },
+      mayRestore && { text: 'Restore…', run: () => openDialog('Restore', <Restore {...props} />) },
+      may('copy') && may('past') && '-',
+      may('copy') && { text: 'Drop…', bad: true, run: () => openDialog('Drop the snapshot', <Drop {...props} />) },
     ]);
   return (
     <>
-      <Button aria-label={`Open ${name}`} title={`Reads it as the database ${state}`} onClick={open}>
-        Open
-      </Button>
-      {isGranted('copy', props.database) && (
+      {may('past') && (
+        <Button aria-label={`Open ${name}`} title={`Reads it as the database ${state}`} onClick={open}>
+          Open
+        </Button>
+      )}
+      {(may('copy') || mayRestore) && (
         <IconButton icon="more" class="quiet" label={`Actions for ${name}`} aria-haspopup="menu" onClick={actions} />
       )}
     </>

@@ -29,8 +29,8 @@ const batchAt = (rows: Row[], from: number): Row[] => {
   return rows.slice(from, to);
 };
 
-// These errors of the server promise that nothing was committed. A lost connection does not.
-const hadNoEffect = ({ effect = 'none' }: Failure): boolean => effect === 'none';
+// Only the server can promise that nothing was committed.
+const hadNoEffect = ({ effect }: Failure): boolean => effect === 'none';
 
 // Resumes the import from `account`. Yields an updated account before the first batch and after each batch. If the
 // import fails, the last account has the failure.

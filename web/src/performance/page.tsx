@@ -132,7 +132,6 @@ const Figures = ({ database }: { database: string }) => {
   const { value: costs, failure } = useLoaded(() => readCosts(database), [looks]);
   const advice = useLoaded(() => readAdvice(database), [looks]);
   const admin = session.value?.admin;
-  const listed = costs ?? [];
   return (
     <main class="page performance" id="main">
       <header class="verdict">
@@ -170,8 +169,8 @@ const Figures = ({ database }: { database: string }) => {
           </section>
           <section aria-labelledby="costs">
             <h2 id="costs">Costliest statements</h2>
-            {listed.length ? <Costs costs={listed} /> : <p class="note">None has been counted yet.</p>}
-            {listed.length < costs.length && <p class="note">Graft Browser’s own statements are left out.</p>}
+            {costs.length ? <Costs costs={costs} /> : <p class="note">None has been counted yet.</p>}
+            <p class="note">Graft Browser’s own statements are left out.</p>
             {!admin && <p class="note">Other users’ statements are listed only if you have SHOW TRANSACTION.</p>}
           </section>
         </>

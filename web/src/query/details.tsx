@@ -107,7 +107,7 @@ const Counts = ({ relationships }: { relationships: ReturnType<typeof relationsh
 );
 
 const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
-  const counted = useLoaded(() => bundlesOf(result.homes, node.elementId), [result.rows]);
+  const counted = useLoaded(() => bundlesOf(result.homes, node.elementId), [result.homes]);
   const relationships = relationshipsOf(result, node.elementId, counted.value ?? []);
   const isStored = !!homeOf(result.homes, node.elementId);
   const other = (r: Relationship) =>

@@ -1,6 +1,6 @@
 // The query page: editor above, result below, lists at the side.
 import { useEffect, useReducer } from 'preact/hooks';
-import { mayChange } from '../app/rights';
+import { isGranted, mayChange } from '../app/rights';
 import { go, linkTo, route } from '../app/routes';
 import { connections } from '../app/session';
 import { noticesOf } from '../bolt/errors';
@@ -151,8 +151,8 @@ const EditorSection = () => {
   );
 };
 
-const sourceText = ({ source, wrote, summary }: Result) => {
-  if (!summary) return 'cut short';
+const sourceText = ({ source, wrote, ms }: Result) => {
+  if (ms === undefined) return 'cut short';
   return wrote ? `in ${source}` : `from ${source || 'several graphs'}`;
 };
 
@@ -250,7 +250,7 @@ const Body = ({ shown }: { shown: Result }) => {
               : 'Nothing in the database fits the statement.'}
           </p>
         )}
-        {deleted(shown) && (
+        {deleted(shown) && isGranted('past', shown.source) && (
           <p class="note">
             Deleted by mistake?{' '}
             <a href="#/history" onClick={(event) => openHistory(event, shown.source)}>

@@ -1,7 +1,7 @@
 // The properties in the details panel, which can be edited, added and removed. An edit keeps the value's type.
 import { useState } from 'preact/hooks';
 import { mayChange } from '../app/rights';
-import { toShownText, toText } from '../bolt/values';
+import { toDisplayText, toShownText, toText } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { isPast } from '../database/name';
 import { homeOf, isVirtual } from '../graph/homes';
@@ -101,7 +101,8 @@ const obstacleOf = ({ result, entity }: Target): string | undefined => {
 const Property = (props: Target & { name: string }) => {
   const [open, setOpen] = useState<'Edit' | 'Remove' | null>(null);
   const { entity, name } = props;
-  const type = typeToKeep(entity.properties[name]);
+  const value = entity.properties[name];
+  const type = typeToKeep(value);
   const writable = !obstacleOf(props);
   const close = () => setOpen(null);
   const toggle = (action: 'Edit' | 'Remove') => ({
@@ -113,7 +114,7 @@ const Property = (props: Target & { name: string }) => {
     <div>
       <dt>{name}</dt>
       <dd>
-        <Folded text={toShownText(entity.properties[name])} />
+        <Folded text={ArrayBuffer.isView(value) ? toDisplayText(value) : toShownText(value)} />
         {writable && type && <IconButton icon="edit" class="quiet" {...toggle('Edit')} />}
         {writable && <IconButton icon="close" class="quiet" {...toggle('Remove')} />}
       </dd>

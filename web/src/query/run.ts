@@ -71,11 +71,8 @@ const explored = new WeakMap<Result['rows'], GraphData>(); // a result's graph a
 let current = 0; // counts runs: late results of a stopped run are ignored
 
 // Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
-const modeOf = async ({ database, text: statement, parameters }: Result): Promise<Mode> => {
-  if (/^(EXPLAIN|SHOW)\b/i.test(statement)) return 'READ';
-  const summary = await connections().explain(database, statement, parameters);
-  return summary.queryType === 'r' ? 'READ' : 'WRITE';
-};
+const planOf = async ({ database, text: statement, parameters }: Result): Promise<ResultSummary | undefined> =>
+  /^(EXPLAIN|SHOW)\b/i.test(statement) ? undefined : connections().explain(database, statement, parameters);
 
 const resultOf = ({ script, range }: Script, part: Part, database: string): Result => ({
   ...part,
@@ -156,10 +153,12 @@ export const correct = ({ script, range }: Script, offset: number, wrong: string
 // Fills `next`. `visible`: its rows are shown while they arrive.
 const execute = async (next: Result, number: number, visible: boolean, show?: View) => {
   const since = performance.now();
+  let plan: ResultSummary | undefined;
   if (isCommand(next)) Object.assign(next, await runCommand(next.database, next.text));
   else {
     next.parameters = parameterValues(next.text);
-    const mode = await modeOf(next);
+    plan = await planOf(next);
+    const mode = !plan || plan.queryType === 'r' ? 'READ' : 'WRITE';
     if (number !== current) return;
     next.wrote = mode === 'WRITE';
     const shown = () => visible && number === current;
@@ -172,13 +171,13 @@ const execute = async (next: Result, number: number, visible: boolean, show?: Vi
     });
   }
   const ms = performance.now() - since;
-  if (!isCommand(next)) await locate(next);
+  if (!isCommand(next)) await locate(next, next.summary ?? plan); // a result that was cut has no summary
   next.ms = ms;
 };
 
 // Takes from the server's summary which graphs the statement has used. The statement has succeeded, whatever happens here.
-const locate = async (next: Result) => {
-  const named = next.summary?.database.name ?? '';
+const locate = async (next: Result, summary?: ResultSummary) => {
+  const named = summary?.database.name ?? '';
   next.source =
     isPast(named) && named !== next.database ? await resolve(connections(), named).catch(() => named) : named;
   const only = next.source && !next.wrote ? next.source : undefined;

@@ -58,9 +58,12 @@ const Form = ({ database, indexes, done }: Props) => {
         statements.map((text) => ({ text })),
       );
     } catch (error) {
-      // On a large graph, duplicates are found only after the commit that has dropped the index.
+      // A duplicate that is written during the build fails it after the commit that has dropped the index. The user
+      // needs the first error, which also says whether the index is gone.
       if (replaced)
-        await connections().write(database, replaced.createStatement.replace(/ FOR /, ' IF NOT EXISTS FOR '));
+        await connections()
+          .write(database, replaced.createStatement.replace(/ FOR /, ' IF NOT EXISTS FOR '))
+          .catch(() => {});
       throw error;
     } finally {
       done();
