@@ -21,7 +21,8 @@ std::string describe_old_program(FormatVersion newest) {
 Error held_old_format(FormatVersion format) {
   return {ErrorCode::kUnsupported,
           fmt::format("format {} is held, and this program serves clients only from format {} on: start the former "
-                      "version, call db.bolt.releaseFormat(), stop all members, and start them with this version "
+                      "version, call db.bolt.releaseFormat(), stop all members, and start them with this version. If "
+                      "the others serve with this version already, replace this member instead "
                       "(docs/operate/upgrade.md#from-an-older-release)",
                       format, kPreviousFormat)};
 }
