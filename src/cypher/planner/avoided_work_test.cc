@@ -33,8 +33,10 @@ class AvoidedWork : public testing::Test {
   }
   void expect_saving(Optimisation optimisation, const std::string& text) {
     SCOPED_TRACE(text);
-    const uint32_t others =
-        optimisation == Optimisation::kMemoize ? PlannerOptions::bit(Optimisation::kSubqueryJoins) : 0;
+    // These would save the same work in another way.
+    uint32_t others = 0;
+    if (optimisation == Optimisation::kMemoize) others = PlannerOptions::bit(Optimisation::kSubqueryJoins);
+    if (optimisation == Optimisation::kPredicatePushdown) others = PlannerOptions::bit(Optimisation::kPathSummaries);
     database_.set_planner({.disabled = others | PlannerOptions::bit(optimisation)});
     const QueryAnswer without = database_.run("PROFILE " + text).value();
     database_.set_planner({.disabled = others});
