@@ -24,6 +24,8 @@ bool rises_with_first_operand(const Expr* e) {
            std::all_of(e->children.begin() + 1, e->children.end(), is_number);
   }
   if (!is_one_of(e, {kAdd, kSubtract, kMultiply, kDivide}) || !is_number(e->children[1])) return false;
+  // Only an integer is rounded down by an integer divisor: 7 / 2 is less than 6.5 / 2.
+  if (e->kind == kDivide && e->children[1]->literal.type() == graph::ValueType::kInteger) return false;
   const double number = e->children[1]->literal.as_number();
   return std::isfinite(number) && (is_one_of(e, {kAdd, kSubtract}) || number > 0);
 }
