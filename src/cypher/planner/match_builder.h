@@ -106,7 +106,7 @@ class MatchBuilder {
   // ---- Paths (plan_paths.cc)
   void choose_known_ends(QueryGraph* g, const MatchState& start);
   void keep_chain_together(const QueryGraph& g, MatchState state,
-                           std::vector<MatchStep>* steps);  // may replace the steps
+                           MatchState* chosen);  // may replace the steps
   // steps: the first, and those that follow it, of which the search may do some as well.
   void emit_search(QueryGraph* g, std::span<const MatchStep> steps, MatchDone* done, PlanStream* s);
   void emit_selected(QueryGraph* g, const GraphEdge& e, bool reversed, MatchDone* done, PlanStream* s);

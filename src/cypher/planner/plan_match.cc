@@ -216,7 +216,7 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   JoinOrder order(estimates_, draft_.catalog(), draft_.arena(), options,
                   {hints, builder_.few_rows_wanted() && !wanted.of_page});
   MatchState chosen = order.choose(*g, start);
-  if (hints != nullptr && hints->empty()) keep_chain_together(*g, start, &chosen.steps);
+  if (hints != nullptr && hints->empty()) keep_chain_together(*g, start, &chosen);
   const bool has_hints = hints != nullptr && !hints->empty();
   const bool may_start_in_order = !wanted.keys.empty() && !has_hints && has_at_most_one_row(s->top);
   std::optional<OrderedStart> ordered;

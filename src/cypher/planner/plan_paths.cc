@@ -152,7 +152,7 @@ bool merges_rows(std::span<Clause* const> clauses) {
 // Two searches for parts of a chain would each have to list their paths, to compare the relationships. One search can
 // answer with a summary. It starts at an end that is known or has a key, unless a node in between is such a start too.
 // The estimates would avoid a start with very many paths, although a summary does not list them.
-void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, std::vector<MatchStep>* steps) {
+void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, MatchState* chosen) {
   if (!draft_.uses(Optimisation::kPathPruning) || !draft_.uses(Optimisation::kPathSummaries) ||
       !is_chain_of_paths(g, options_.path_budgets.short_length) || !merges_rows(builder_.following_clauses()) ||
       std::ranges::contains(state.edge_done, true))
@@ -174,14 +174,20 @@ void MatchBuilder::keep_chain_together(const QueryGraph& g, MatchState state, st
     if (!leaves.empty()) chain.push_back({.leaf = *std::ranges::min_element(leaves, {}, &LeafChoice::cost)});
   }
   if (starts.empty()) return;
+  // A summary may read every relationship. A plan that costs less, as from a few leaves up to a root, stays.
+  // The cost says nothing where the paths are countless.
+  const double relationships =
+      estimates_.average_degree({}, g.edges[0].types, graph::Direction::kOutgoing) * estimates_.nodes_with({});
+  const auto is_countless = [&](const GraphEdge& e) { return estimates_.may_have_countless_paths(g, e); };
+  if (starts.size() == 1 && chosen->cost < relationships && std::ranges::none_of(g.edges, is_countless)) return;
   const bool reversed = !starts.contains(g.edges.front().from);
   if (g.edges.size() == 1) {
-    const bool starts_there = steps->size() == chain.size() + 1 && steps->back().reversed == reversed;
+    const bool starts_there = chosen->steps.size() == chain.size() + 1 && chosen->steps.back().reversed == reversed;
     if (starts_there || starts.size() > 1 || g.edges[0].needs_both_ends) return;
   }
   for (int i = 0, count = static_cast<int>(g.edges.size()); i < count; ++i)
     chain.push_back({.kind = MatchStep::kExpand, .edge = reversed ? count - 1 - i : i, .reversed = reversed});
-  *steps = std::move(chain);
+  chosen->steps = std::move(chain);
 }
 
 void MatchBuilder::choose_known_ends(QueryGraph* g, const MatchState& start) {
