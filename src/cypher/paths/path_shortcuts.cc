@@ -52,9 +52,13 @@ bool PathShortcuts::is_planned(Phase phase) const {
   if (summary_ == nullptr) return false;
   if (phase == Phase::kBestFirst) return summary_->tries_best_first;
   if (phase == Phase::kStateGraph) return summary_->tries_state_graph;
-  // Folds and positions cost the whole length of each listed path, even in a tree.
+  // Positions, and folds that read the elements, cost the whole length of each listed path, even in a tree.
+  const auto is_length = [](const PathFold& fold) {
+    return std::ranges::all_of(fold.inputs,
+                               [](const FoldInput& input) { return input.value->kind == ExprKind::kLiteral; });
+  };
   return summary_->tries_state_graph && task_.to == graph::kNoId && automaton_.step_count() == 1 &&
-         automaton_.step(0).min <= 1 && summary_->folds.empty() && summary_->positions.empty();
+         automaton_.step(0).min <= 1 && std::ranges::all_of(summary_->folds, is_length) && summary_->positions.empty();
 }
 
 // Enters the first planned phase from this one on.

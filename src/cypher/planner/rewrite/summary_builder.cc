@@ -331,7 +331,10 @@ void SummaryBuilder::choose_mechanisms() {
   const bool may_turn_back = std::ranges::any_of(pattern.segments, [](const PathSegment& segment) {
     return !segment.single && std::ranges::contains(segment.steps, graph::Direction::kBoth, &PathStep::direction);
   });
-  summary_.tries_state_graph = !summary_.selects && pattern.max_length() > search_.budgets.short_length &&
+  // A count has to decide early, at any cost. Within a bound, a listing from both ends may read far less of the graph.
+  const bool meets_in_middle = is_weighted() && search_.to_is_bound && pattern.max_length() != kUnbounded;
+  summary_.tries_state_graph = !summary_.selects && !meets_in_middle &&
+                               pattern.max_length() > search_.budgets.short_length &&
                                (!may_turn_back || std::ranges::any_of(summary_.folds, &PathFold::prunes));
 }
 
