@@ -12,7 +12,7 @@ TESTS = pathlib.Path(__file__).resolve().parent
 MODULES = [*TESTS.glob("*/test_*.py"), *TESTS.glob("cluster/*/test_*.py")]
 sys.path[:0] = sorted({str(module.parent) for module in MODULES} | {str(TESTS / "cluster")})
 
-from harness import Cluster, Server, tls_keys  # noqa: E402 (its folder has just joined the path)
+from harness import Cluster, Server, tls_keys
 
 # At its default threshold, the garbage collector takes an eighth of the time that Python needs for these tests.
 gc.set_threshold(50_000)

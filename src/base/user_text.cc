@@ -12,7 +12,7 @@ namespace {
 // Returns the code point at *at, and moves past it. A malformed sequence gives a negative number.
 UChar32 take_character(std::string_view text, size_t* at) {
   UChar32 code = 0;
-  U8_NEXT(text.data(), *at, text.size(), code);
+  U8_NEXT(text.data(), *at, text.size(), code);  // NOLINT(bugprone-inc-dec-in-conditions): inside the macro of ICU
   return code;
 }
 

@@ -23,18 +23,24 @@ STATEMENTS = [
     (1, "CREATE POINT INDEX sites# FOR (n:Place#) ON (n.site)"),
     (
         1,
-        "CREATE FULLTEXT INDEX words# FOR (n:Place#) ON EACH [n.name] "
-        "OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}",
+        (
+            "CREATE FULLTEXT INDEX words# FOR (n:Place#) ON EACH [n.name] "
+            "OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}"
+        ),
     ),
     (
         1,
-        "CREATE VECTOR INDEX vectors# FOR (n:Place#) ON n.vector "
-        "OPTIONS {indexConfig: {`vector.dimensions`: 2, `vector.similarity_function`: 'euclidean'}}",
+        (
+            "CREATE VECTOR INDEX vectors# FOR (n:Place#) ON n.vector "
+            "OPTIONS {indexConfig: {`vector.dimensions`: 2, `vector.similarity_function`: 'euclidean'}}"
+        ),
     ),
     (
         1,
-        f"UNWIND range(0, 599) AS i CREATE (:Place# {{id: i, name: {WORDS}[i % 5] + ' number ' + toString(i), "
-        "site: point({x: i, y: 0}), vector: [1.0 * i, 1.0], seen: datetime('2020-01-01T00:00Z') + duration({hours: i})})",
+        (
+            f"UNWIND range(0, 599) AS i CREATE (:Place# {{id: i, name: {WORDS}[i % 5] + ' number ' + toString(i), "
+            "site: point({x: i, y: 0}), vector: [1.0 * i, 1.0], seen: datetime('2020-01-01T00:00Z') + duration({hours: i})})"
+        ),
     ),
     (1, "MATCH (a:Place#) MATCH (b:Place# {id: a.id / 2}) CREATE (a)-[:ROAD {length: a.id}]->(b)"),
     (1, "MATCH (n:Place#) WHERE n.id % 17 = 16 DETACH DELETE n"),
