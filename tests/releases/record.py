@@ -13,6 +13,7 @@ Record each format once, when it is released. The archive stands for the directo
 
 import json
 import pathlib
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -55,10 +56,17 @@ def ask(server, format_number):
     return answers
 
 
-def standalone(folder, programs):
-    server = Server.standalone(folder)
+def use_release(server, programs):
+    """Leaves out the harness's settings that the release does not know."""
     server.program = programs / "lgraph_server"
+    known = subprocess.check_output([server.program, "--help"], text=True)
+    server.config = {key: value for key, value in server.config.items() if f"--{key}" in known}
+    server.config_path.write_text(json.dumps(server.config))
     return server
+
+
+def standalone(folder, programs):
+    return use_release(Server.standalone(folder), programs)
 
 
 def record_single(work, programs):
@@ -77,7 +85,7 @@ def record_single(work, programs):
 def record_cluster(work, programs, format_number):
     cluster = Cluster(work, **CLUSTER)
     for server in cluster.servers.values():
-        server.program = programs / "lgraph_server"
+        use_release(server, programs)
 
     def leader():
         return wait_for(

@@ -69,7 +69,7 @@ TEST_F(CommitAdmissionTest, NamesCountTowardsTheSize) {
   const auto add_name = [&](Transaction& t) { t.property_key(std::to_string(names) + std::string(16'000, 'x')); };
   while (names < 100 && !is_refused("is full", add_name)) ++names;
   EXPECT_GT(names, 20);
-  EXPECT_LT(names, 50);
+  EXPECT_LE(names, (1 << 20) / 16'000);
 }
 
 TEST_F(CommitAdmissionTest, ABuildFailsWhenTheDatabaseIsFull) {

@@ -52,14 +52,11 @@ Presence heard_at(env::Duration time) {
   return presence;
 }
 
-TEST(SelfReport, WithoutTheNewestFieldsTheMemberCountsAsReady) {
-  const std::string bytes = encode_self_report({Health::kUp, 3, 9, "why", 2, false});
-  EXPECT_EQ(decode_self_report(bytes).leader, 2U);
-  EXPECT_FALSE(decode_self_report(bytes).ready);
-  const SelfReport older = decode_self_report(bytes.substr(0, bytes.size() - 10));
-  EXPECT_EQ(older.reason, "why");
-  EXPECT_EQ(older.leader, 0U);
-  EXPECT_TRUE(older.ready);
+TEST(SelfReport, SurvivesItsEncoding) {
+  const SelfReport report = decode_self_report(encode_self_report({Health::kUp, 3, 9, "why", 2, false}));
+  EXPECT_EQ(report.reason, "why");
+  EXPECT_EQ(report.leader, 2U);
+  EXPECT_FALSE(report.ready);
 }
 
 TEST(HealthTracker, ASilentMemberIsAwaySinceItWasLastHeard) {

@@ -22,6 +22,7 @@ class StatusBoardTest : public ::testing::Test {
   static ClusterView cluster_of(raft::MemberId size) {
     ClusterView cluster;
     cluster.record.id = "c";
+    cluster.format = kNewestFormat;
     for (raft::MemberId id = 1; id <= size; ++id) cluster.members.push_back({.id = id});
     return cluster;
   }
