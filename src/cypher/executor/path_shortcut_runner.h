@@ -20,8 +20,8 @@ namespace graft::cypher {
 inline constexpr std::string_view kTooManyPathsAdvice =
     ". It was listing the paths of a pattern, whose number can grow exponentially with their length. Give the pattern "
     "a direction and an upper bound, such as *1..6, or return only DISTINCT ends. For what lies between two nodes, or "
-    "for their common ancestors, write two MATCH clauses. In a graph with large cycles, find those with gds.scc, and "
-    "use gds.dag.longestPath on the rest";
+    "for their common ancestors, write two MATCH clauses. See "
+    "docs/cypher/paths.md#questions-that-stay-hard on the server's HTTP port";
 
 // For PROFILE: adds the mechanisms that have answered, and the number of their states.
 void describe_path_mechanisms(const OperatorCounters& counters, PlanDescription* description);

@@ -66,7 +66,15 @@ class TreeCopier {
 
   void redirect(Expr& e) {
     GRAFT_CHECK(e.plan == nullptr && e.shared_with == nullptr);  // only the planner sets these, in its own copy
-    all(e.children, e.labels, e.type, e.pattern, e.query);
+    for (Expr*& child : e.children) {
+      if (child != nullptr && !is_immutable(*child, e)) redirect(child);
+    }
+    all(e.labels, e.type, e.pattern, e.query);
+  }
+  // Literals are most of a huge statement. The planner only ever marks one that would fail as a predicate.
+  static bool is_immutable(const Expr& e, const Expr& parent) {
+    return e.kind == ExprKind::kLiteral && (parent.kind == ExprKind::kList || parent.kind == ExprKind::kMap ||
+                                            e.literal.type() == graph::ValueType::kBoolean);
   }
   void redirect(LabelExpr& labels) { all(labels.children, labels.dynamic); }
   void redirect(TypeExpr& type) { all(type.members); }

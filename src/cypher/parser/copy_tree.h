@@ -3,7 +3,7 @@
 // Deep copies of syntax trees, for the passes that rewrite a tree in place. A node that stands in the original twice
 // also stands in the copy twice. Nothing that such a pass changes is shared with the original.
 //
-// A copy still refers to the original's text, spellings, parts and commands other than SHOW, which nobody changes.
+// A copy still refers to the original's text, spellings, parts, most literals and commands other than SHOW.
 
 #include "cypher/parser/arena.h"
 #include "cypher/parser/ast.h"
