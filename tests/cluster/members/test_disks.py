@@ -176,7 +176,7 @@ def test_a_full_disk_refuses_writes_and_nothing_else(tmp_path, small_disk):
 
 def test_a_write_that_meets_a_full_disk_is_told_so(tmp_path, hanging_disk, monkeypatch):
     monkeypatch.setenv("LD_PRELOAD", str(hanging_disk))
-    with Server.standalone(tmp_path) as server:
+    with Server.standalone(tmp_path, enable_audit_log=False) as server:  # or a login's record meets the disk first
         server.wait_serving()
         gate = server.directory / "full"
         gate.touch()
