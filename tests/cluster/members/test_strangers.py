@@ -17,6 +17,7 @@ HELLO, WELCOME, REFUSAL, RAFT, CALL, ANSWER, SNAPSHOT_REQUEST = 1, 2, 3, 4, 7, 8
 FOR_RAFT, FOR_CALL, FOR_SNAPSHOT, FOR_URGENT, FOR_CLIENT = 1, 2, 3, 4, 5
 BOLT_5_4 = bytes.fromhex("6060B01700000405") + bytes(12)
 PROBE, REGISTER, REMOVE, HEAL, ROOM, REINSTATE = 1, 2, 3, 4, 5, 6
+FORMAT = 255  # so that no stranger is refused merely for being too old
 
 
 def text(value):
@@ -40,9 +41,11 @@ def hello(purpose, sender, to, cluster_id=""):
         bytes([purpose])
         + text(cluster_id)
         + text(record(sender))
-        + struct.pack("<QQQBB", to, 7, 1, 2, 0)
+        + struct.pack("<QQQBB", to, 7, 1, FORMAT, 0)
         + text("")
-        + (text("10.0.0.7:1") if purpose == FOR_CLIENT else b""),
+        + (text("10.0.0.7:1") if purpose == FOR_CLIENT else b"")
+        + text("")  # the text libraries
+        + text(""),  # the advertised address
     )
 
 
