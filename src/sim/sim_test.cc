@@ -46,13 +46,17 @@ class Seeds : public ::testing::TestWithParam<std::string> {};
 
 TEST(AllWorkloads, HoldUnderFaultsAndTakeEveryRouteOfAWrite) {
   Report total;
+  const auto run = [&](const std::string& workload, uint64_t seed) {
+    const Report report = expect_ok(workload, seed);
+    for (const auto& [what, n] : report.counts()) total.count(what, n);
+  };
   for (const std::string& workload : workload_names()) {
-    for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); seed++) {
-      const Report report = expect_ok(workload, seed);
-      for (const auto& [what, n] : report.counts()) total.count(what, n);
-    }
+    for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); seed++) run(workload, seed);
   }
   if (HasFailure() || kSanitized) return;
+  // Only about one rollback in six needs a recovery.
+  for (uint64_t seed = kSeeds + 1; seed <= 40 && total.counted(RollbacksWorkload::kRecovered) == 0; seed++)
+    run("rollbacks", seed);
   for (std::string_view route : replication::kWriteRouteNames) {
     if (route == "lane") route = "forwarded";  // the usual route has no line in the trace; forwarding has one
     EXPECT_GT(total.counted(route_count_key(route)), 0u) << route;
