@@ -64,6 +64,10 @@ def lengthen_time_limit(item, factor):
 
 
 def pytest_collection_modifyitems(items):
+    # pytest gives all operations of a Schemathesis test the same id, of which a parallel run would take only the first.
+    for item in items:
+        if not item.nodeid.endswith(item.name):
+            item._id = item.parent.id.child(item.name)
     if slowdown := os.environ.get("GRAFT_SLOWDOWN"):
         for item in items:
             lengthen_time_limit(item, int(slowdown))
