@@ -100,6 +100,7 @@ try {
   await page.setViewportSize({ width: 1600, height: 1000 });
   await page.getByRole('button', { name: 'Light or dark' }).click();
   await page.getByText('has no leader').waitFor();
+  await page.locator('main').evaluate((main) => main.scrollTo(0, 0));
   await save('no-quorum');
 
   const sheet = await browser.newPage({ viewport: { width: 1680, height: 852 } });
