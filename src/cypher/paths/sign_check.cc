@@ -40,12 +40,9 @@ void InputRange::note(FoldInput::Role role, const Value& value) {
     is_regular_ &= number >= 0 && (!is_integer || number <= 1 || fold_->order != Preference::kLess);
   } else {
     changes_direction_ |= number < 1;
-    is_regular_ &= number > 0;
+    is_regular_ &= number > 0 && !is_integer;  // which rounds down only integers: 7 / 2 is less than 6.5 / 2
     has_integer_divisor_ |= is_integer;
   }
-  // An integer divisor rounds down only integers, so it keeps no order if some paths have integers and others floats.
-  // A product has no terms, so its total is that of an initial integer.
-  is_regular_ &= !has_integer_divisor_ || has_only_integers_ || integer_total_ == 0;
 }
 
 SignCheck::SignCheck(PathAutomaton* automaton) : automaton_(*automaton), memory_(automaton->context()) {
