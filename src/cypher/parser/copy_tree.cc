@@ -71,7 +71,7 @@ class TreeCopier {
     }
     all(e.labels, e.type, e.pattern, e.query);
   }
-  // Literals are most of a huge statement. The planner only ever marks one that would fail as a predicate.
+  // Literals are most of a huge statement, and no pass changes these.
   static bool is_immutable(const Expr& e, const Expr& parent) {
     return e.kind == ExprKind::kLiteral && (parent.kind == ExprKind::kList || parent.kind == ExprKind::kMap ||
                                             e.literal.type() == graph::ValueType::kBoolean);

@@ -3,7 +3,7 @@
 // Which of the cluster's formats (replication/members/format.h) a graph may be written in. Every member derives index
 // entries by itself, so a new way to derive them has to wait until the programs of all members know it.
 //
-// No statement runs in the formats below. They decide how the log of an older release is replayed: that has to give the
+// No client writes in the formats below. They decide how the log of an older release is replayed: that has to give the
 // state sums which the log records, and pages which that release can still read.
 
 #include <cstdint>

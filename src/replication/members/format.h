@@ -2,7 +2,7 @@
 
 // The format of persistent data exchanged between members: Raft entries, change sets, and pages in snapshots. Each
 // program reads all formats up to its newest one. The cluster writes in the one that its state names (cluster_format);
-// the leader raises that when every member's program can read more. Clients are served only from kPreviousFormat on, so
+// the leader raises that when every member's program can read more. Clients can write only from kPreviousFormat on, so
 // older formats matter only to the replay of old logs. docs/internals/adr/0011-format-versions.md
 //
 //   1  the initial format
