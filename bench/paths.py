@@ -5,7 +5,7 @@
 
 Loads three graphs with about 100,000 relationships each. For each question it prints the processor time of a plain
 Python loop and of each server, and checks their answers. Neo4j must run on this machine, without a login and with an
-empty database. The exit status is 1 if an answer is wrong.
+empty database, and has to accept CYPHER 25, which 5.26 does not. The exit status is 1 if an answer is wrong.
 """
 
 import argparse
