@@ -377,8 +377,8 @@ export class GraphRenderer {
   fit(animated = true, focus?: Set<string>) {
     this.focus = focus;
     this.reframe();
-    if (animated) void this.sigma.getCamera().reset();
-    else this.sigma.getCamera().setState({ x: 0.5, y: 0.5, ratio: 1, angle: 0 });
+    // Unlike setState, reset ends an animation that is under way, which would move the camera off again.
+    void this.sigma.getCamera().reset(animated ? {} : { duration: 0 });
   }
 
   zoom(by: number) {
