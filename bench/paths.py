@@ -63,7 +63,10 @@ def ask(server: Server, question: Question, graph: Graph, expected: Rows, timeou
             try:
                 given = [tuple(record) for record in session.run(statement, graph.parameters)]
             except neo4j.exceptions.Neo4jError as error:
-                return "timeout" if "TimedOut" in str(error.code) else "error"
+                if "TimedOut" in str(error.code):
+                    return "timeout"
+                print(f"{server.name}, {question.name}: {error.message}", file=sys.stderr)
+                return "error"
             seconds = processor_seconds(server.pid) - before
     return seconds if agree(given, expected) else "WRONG"
 
