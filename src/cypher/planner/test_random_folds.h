@@ -2,6 +2,7 @@
 
 // Random small graphs with awkward values, and random questions about their paths, for random_fold_test.cc.
 
+#include <array>
 #include <random>
 #include <string>
 #include <vector>
@@ -26,7 +27,7 @@ class RandomFolds {
   std::string graph() {
     nodes_ = 3 + below(5);
     is_acyclic_ = below(3) == 0;
-    has_floats_ = below(4) == 0;
+    numbers_ = std::array{kIntegers, kIntegers, kFloats, kMixed}[static_cast<size_t>(below(4))];
     odd_value_ = below(2) == 0 ? ""
                                : pick({"null", "null", "-2", "-2", "0.0 / 0.0", "1.0 / 0.0", "0.5", "'x'",
                                        "4611686018427387904", "3037000500", "9007199254740993"});
@@ -70,7 +71,8 @@ class RandomFolds {
   std::string number(int limit) { return std::to_string(below(limit)); }
   std::string value() {
     if (!odd_value_.empty() && below(7) == 0) return odd_value_;
-    return has_floats_ ? pick({"0.0", "0.1", "0.2", "0.3", "0.7", "1.0", "1.1", "2.6"}) : number(5);
+    if (numbers_ == kMixed) return pick({"1", "2", "3", "3", "2.5", "2.5"});  // 3 / 2 is less than 2.5 / 2
+    return numbers_ == kFloats ? pick({"0.0", "0.1", "0.2", "0.3", "0.7", "1.0", "1.1", "2.6"}) : number(5);
   }
   std::string relationship() {
     return "-[:" + pick({"R", "R", "R", "S"}) + " {id: " + std::to_string(relationships_++) + ", w: " + value() +
@@ -121,9 +123,10 @@ class RandomFolds {
   }
   std::string linear_fold() {
     if (below(6) == 0) return pick({"length(p)", "size(" + pick(lists_) + ")"});
-    return reduce(pick({"0", "1", "1", "1.0", "-1", "a.id"}),
-                  pick({"s + e.w", "s + e.w", "e.w + s + e.t", "s - e.w", "s * e.w", "s * e.w", "e.w * s / 2",
-                        "s * e.w / 4.0", "s + coalesce(e.w, 1)", "CASE WHEN e.t > 1 THEN s + e.w ELSE s END"}));
+    return reduce(
+        pick({"0", "1", "1", "1.0", "-1", "a.id"}),
+        pick({"s + e.w", "s + e.w", "e.w + s + e.t", "s - e.w", "s * e.w", "s * e.w", "e.w * s / 2", "s * e.w / 4.0",
+              "s / e.w", "s + coalesce(e.w, 1)", "CASE WHEN e.t > 1 THEN s + e.w ELSE s END"}));
   }
   std::string fold() {
     const std::string list = pick(lists_), less = pick({" < ", " <= ", " > ", " >= "});
@@ -132,8 +135,8 @@ class RandomFolds {
                  reduce(pick({"2", "9", "-1"}), "CASE WHEN s" + less + "e.w THEN s ELSE e.w END"),
                  reduce(pick({"-1", "9"}), "CASE WHEN e.t" + less + pick({"s", "s + 1"}) + " THEN e.w END"),
                  reduce("0", "CASE WHEN s + e.w" + less + "5 THEN s + e.w END"), reduce("0", "2 * s + e.w"),
-                 reduce("0", "e.w - s"), "last(" + list + ").w", list + "[0].w",
-                 "head(" + list + ").t - last(" + list + ").t",
+                 reduce("0", "e.w - s"), reduce("9.0", "CASE WHEN e.t > 2 THEN e.w ELSE s / 2 END"),
+                 "last(" + list + ").w", list + "[0].w", "head(" + list + ").t - last(" + list + ").t",
                  pick({"coll.min", "coll.max"}) + "([e IN " + list + " | e.w])"});
   }
   std::string neighbours() {
@@ -164,7 +167,8 @@ class RandomFolds {
   }
 
   FoldQuestion sum_question(const std::string& match, bool is_unfiltered) {
-    const std::string sum = pick({"sum(", "sum(", "avg("}) + linear_fold() + pick({"", "", "", " * b.w"}) + ") AS v";
+    const std::string sum =
+        pick({"sum(", "sum(", "avg("}) + linear_fold() + pick({"", "", "", " * b.w", " / 2"}) + ") AS v";
     const std::string counts = pick({"count(*) AS c", "count(p) AS c", "sum(b.id) AS c", "count(" + fold() + ") AS c"});
     if (below(4) == 0) return {match + " RETURN " + keys() + counts + pick({"", ", max(length(p)) AS l2"})};
     if (below(5) == 0)
@@ -174,7 +178,8 @@ class RandomFolds {
 
   std::string best_question(const std::string& match) {
     const std::string value = fold(), order = " ORDER BY v" + pick({"", "", " DESC"});
-    return pick({match + " RETURN " + keys() + pick({"min(", "max("}) + value + pick({"", "", " + 1"}) + ") AS v",
+    return pick({match + " RETURN " + keys() + pick({"min(", "max("}) + value +
+                     pick({"", " + 1", " / 2", " / 2", " * -1"}) + ") AS v",
                  match + " RETURN " + keys() + pick({"min(", "max("}) + value + ") AS v",
                  match + " RETURN " + keys() + "min(" + value + ") AS v, max(" + fold() + ") AS u",
                  match + " RETURN " + value + " AS v" + order + " LIMIT 1",
@@ -218,7 +223,7 @@ class RandomFolds {
   std::mt19937 random_;
   int nodes_ = 0, relationships_ = 0;
   bool is_acyclic_ = false;
-  bool has_floats_ = false;
+  enum Numbers : uint8_t { kIntegers, kFloats, kMixed } numbers_ = kIntegers;
   std::string odd_value_;  // replaces some values, unless it is empty
   // Of the present pattern.
   std::string direction_, mode_;
