@@ -1,6 +1,7 @@
-"""lgraph_export, and the import of what it writes."""
+"""lgraph_export. test_round_trip.py imports what it writes."""
 
 import concurrent.futures
+import contextlib
 import csv
 import datetime
 import gzip
@@ -9,7 +10,7 @@ import json
 import pyarrow.parquet as pq
 import pytest
 
-from transfer import load, rows, run, serving
+from transfer import load, run, serving
 
 VALUES = r"""[true, -9223372036854775808, 1.0, -0.0, 5e-324, 1.7976931348623157e308, 0.0 / 0.0, toFloat('NaN'),
   -1.0 / 0.0, '', ' ', '7', 'a;b', 'q"\\\'\r\n,\u0000é😀', date('2020-02-29'), date({year: -999999999}),
@@ -71,41 +72,18 @@ def original(tmp_path_factory):
         yield server
 
 
-@pytest.fixture
-def with_bytes(original):
-    original.write("UNWIND $all AS x CREATE (:Bytes {x: x})", {"all": [b"", bytes(range(256)), [1]]})
-    yield original
-    original.write("MATCH (n:Bytes) DELETE n")
+@contextlib.contextmanager
+def with_bytes(server):
+    server.write("UNWIND $all AS x CREATE (:Bytes {x: x})", {"all": [b"", bytes(range(256)), [1]]})
+    try:
+        yield
+    finally:
+        server.write("MATCH (n:Bytes) DELETE n")
 
 
-@pytest.mark.parametrize("options", ["--compress gz", "--format jsonl --compress zst", "--format parquet"])
-def test_importing_an_export_gives_equal_state_sums(with_bytes, tmp_path, options):
-    export(with_bytes, tmp_path, options)
-    load(tmp_path, "--from out --to data")
-    with serving(tmp_path) as copy:
-        assert graph_sums(copy) == graph_sums(with_bytes)
-        copy.write("CREATE INDEX FOR (n:New) ON (n.new)")
-        copy.write("MATCH (h:Hub) CREATE (h)-[:NEW]->(:P:New {new: 1, i: 0, text: '43'})")
-        found = "CALL db.index.fulltext.queryNodes('words', '43') YIELD node MATCH (:Hub)-->(node) RETURN node.i"
-        assert sorted(rows(copy, found)) == [(0,), (43,)]
-
-
-def test_an_export_loads_online(with_bytes, tmp_path):
-    export(with_bytes, tmp_path)
-    with serving(tmp_path) as copy:
-        load(tmp_path, f"--from out --online --uri {copy.bolt_uri}")
-        assert meaning(copy, tmp_path / "a") == meaning(with_bytes, tmp_path / "b")
-
-
-def test_the_shell_runs_a_script(original, tmp_path):
-    export(original, tmp_path, "--format cypher")
-    with serving(tmp_path) as copy:
-        run("lgraph_cli", tmp_path, f"--uri {copy.bolt_uri}", stdin=(tmp_path / "out/graph.cypher").read_text())
-        assert meaning(copy, tmp_path / "a") == meaning(original, tmp_path / "b")
-
-
-def test_a_script_cannot_hold_bytes(with_bytes, tmp_path):
-    assert "another --format" in export(with_bytes, tmp_path, "--format cypher", code=1)
+def test_a_script_cannot_hold_bytes(original, tmp_path):
+    with with_bytes(original):
+        assert "another --format" in export(original, tmp_path, "--format cypher", code=1)
     assert not (tmp_path / "out/graph.cypher").exists()
 
 

@@ -7,8 +7,8 @@ import os
 import random
 
 import pytest
-from test_export import VALUES, export, graph_sums, meaning
-from transfer import AUTH, load, run, serving
+from test_export import STATEMENTS, VALUES, export, graph_sums, meaning, with_bytes
+from transfer import AUTH, load, rows, run, serving
 
 FIRST = int(os.environ.get("GRAFT_ROUND_TRIP_SEED", "0"))
 SEEDS = range(FIRST, FIRST + int(os.environ.get("GRAFT_ROUND_TRIP_ROUNDS", "1")))
@@ -53,24 +53,31 @@ class Values:
 def original(request, tmp_path_factory):
     values = Values(request.param)
     with serving(tmp_path_factory.mktemp("original")) as server:
-        server.write(ALLOW_NESTING)
+        for statement in [*STATEMENTS, ALLOW_NESTING]:
+            server.write(statement)
         server.write("CREATE INDEX FOR (n:A) ON (n.a)")
-        server.write("CREATE FULLTEXT INDEX words FOR (n:A) ON EACH [n.b]")
+        server.write("CREATE FULLTEXT INDEX texts FOR (n:A) ON EACH [n.b]")
         server.write(f"CREATE (:A {{a: {DEEPEST}}})")
         for _ in range(150):
             server.write(values.statement())
         yield server
 
 
-@pytest.mark.parametrize("form", ["csv", "jsonl", "parquet"])
+@pytest.mark.parametrize("form", ["csv --compress gz", "jsonl --compress zst", "parquet"])
 def test_an_export_of_tables_gives_the_same_graph(original, tmp_path, form):
-    export(original, tmp_path, f"--format {form}")
+    with with_bytes(original):
+        export(original, tmp_path, f"--format {form}")
+        sums, expected = graph_sums(original), meaning(original, tmp_path / "b")
     assert "nestedProperties 'ON'" in load(tmp_path, "--from out --to data")
     with serving(tmp_path) as copy:
-        assert graph_sums(copy) == graph_sums(original)
+        assert graph_sums(copy) == sums
+        copy.write("CREATE INDEX FOR (n:New) ON (n.new)")
+        copy.write("MATCH (h:Hub) CREATE (h)-[:NEW]->(:P:New {new: 1, i: 0, text: '43'})")
+        found = "CALL db.index.fulltext.queryNodes('words', '43') YIELD node MATCH (:Hub)-->(node) RETURN node.i"
+        assert sorted(rows(copy, found)) == [(0,), (43,)]
         copy.write("CALL db.dropDB()")
         load(tmp_path, f"--from out --online --uri {copy.bolt_uri}")
-        assert meaning(copy, tmp_path / "a") == meaning(original, tmp_path / "b")
+        assert meaning(copy, tmp_path / "a") == expected
 
 
 def test_a_script_gives_the_same_graph(original, tmp_path):
