@@ -44,7 +44,8 @@ def certificate(tmp_path_factory):
     return tls_keys(tmp_path_factory.mktemp("tls"))
 
 
-# The tests of a module share these two. In tests/cluster, whose tests stop servers, each test gets its own.
+# The tests of a module share these two. In tests/cluster, whose tests stop servers, each test gets its own,
+# unless it asks for `shared_server` or `shared_cluster`.
 @pytest.fixture(scope="module")
 def standalone(tmp_path_factory):
     with Server.standalone(tmp_path_factory.mktemp("standalone")) as server:

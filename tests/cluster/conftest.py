@@ -26,3 +26,16 @@ def cluster(tmp_path):
 def standalone(tmp_path):
     with Server.standalone(tmp_path) as server:
         yield server.wait_serving()
+
+
+# For the tests of a module that neither stop nor reconfigure a server.
+@pytest.fixture(scope="module")
+def shared_cluster(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("cluster")) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def shared_server(tmp_path_factory):
+    with Server.standalone(tmp_path_factory.mktemp("standalone")) as server:
+        yield server.wait_serving()

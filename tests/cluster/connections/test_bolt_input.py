@@ -60,11 +60,11 @@ def still_serves(server):
         MAGIC + bytes.fromhex("00000001000000020000000100000002"),
     ],
 )
-def test_bad_handshakes_are_closed(standalone, bad):
-    with connect(standalone) as sock:
+def test_bad_handshakes_are_closed(shared_server, bad):
+    with connect(shared_server) as sock:
         send(sock, bad)
         assert drain(sock)
-    still_serves(standalone)
+    still_serves(shared_server)
 
 
 @pytest.mark.parametrize(
@@ -83,17 +83,17 @@ def test_bad_handshakes_are_closed(standalone, bad):
         ("reserved marker", b"\xb1\x01\xc7"),
     ],
 )
-def test_bad_messages_before_login(standalone, name, message):
-    with shake(standalone) as sock:
+def test_bad_messages_before_login(shared_server, name, message):
+    with shake(shared_server) as sock:
         send(sock, chunked(message))
         send(sock, b"\xb0\x02")  # then GOODBYE in a broken chunk, and end of stream
         sock.shutdown(socket.SHUT_WR)
         assert drain(sock), name
-    still_serves(standalone)
+    still_serves(shared_server)
 
 
-def test_an_endless_message_before_login_is_cut_off(standalone):
-    with shake(standalone) as sock:
+def test_an_endless_message_before_login_is_cut_off(shared_server):
+    with shake(shared_server) as sock:
         chunk = struct.pack(">H", 65535) + b"\0" * 65535
         sent = 0
         try:
@@ -103,23 +103,23 @@ def test_an_endless_message_before_login_is_cut_off(standalone):
         except ConnectionResetError, BrokenPipeError:
             pass
         assert sent < (256 << 20), "the server took 256 MiB from somebody who has not logged in"
-    still_serves(standalone)
+    still_serves(shared_server)
 
 
-def test_random_bytes(standalone):
+def test_random_bytes(shared_server):
     choose = random.Random(4711)
     for _ in range(200):
-        with shake(standalone) as sock:
+        with shake(shared_server) as sock:
             for _ in range(choose.randrange(1, 5)):
                 send(sock, chunked(choose.randbytes(choose.randrange(0, 200))))
             sock.shutdown(socket.SHUT_WR)
             drain(sock)
-    still_serves(standalone)
+    still_serves(shared_server)
 
 
-def test_connections_that_say_nothing_cost_nothing_to_the_others(standalone):
-    idle = [connect(standalone) for _ in range(300)]
-    still_serves(standalone)
+def test_connections_that_say_nothing_cost_nothing_to_the_others(shared_server):
+    idle = [connect(shared_server) for _ in range(300)]
+    still_serves(shared_server)
     for sock in idle:
         sock.close()
-    still_serves(standalone)
+    still_serves(shared_server)

@@ -186,9 +186,9 @@ def test_a_driver_that_was_given_only_the_first_leader_survives_its_death(cluste
 
 
 @pytest.mark.timeout(300)
-def test_a_bookmark_is_honoured_on_every_follower(cluster):
-    leader = cluster.leader()
-    followers = cluster.followers()
+def test_a_bookmark_is_honoured_on_every_follower(shared_cluster):
+    leader = shared_cluster.leader()
+    followers = shared_cluster.followers()
     leader.write("CREATE (:b {id: 0, n: 0})")
     readers = [s.driver() for s in followers]
     try:
@@ -221,15 +221,15 @@ def test_a_bookmark_is_honoured_by_a_follower_that_was_stopped(cluster):
         assert session.run("MATCH (b:b {id: 0}) RETURN b.n AS n").single()["n"] == 1
 
 
-def test_statements_that_need_no_graph_leave_a_session_its_bookmark(cluster):
-    with cluster.leader().driver() as driver, driver.session() as session:
+def test_statements_that_need_no_graph_leave_a_session_its_bookmark(shared_cluster):
+    with shared_cluster.leader().driver() as driver, driver.session() as session:
         session.run("CREATE (:b)").consume()
         (written,) = session.last_bookmarks().raw_values
     cluster_and_epoch, index = written.rsplit(":", 1)
     ahead = f"{cluster_and_epoch}:{int(index) + 1000}"  # as if the follower lagged
     bookmarks = neo4j.Bookmarks.from_raw_values([ahead])
     with (
-        cluster.followers()[0].driver() as driver,
+        shared_cluster.followers()[0].driver() as driver,
         driver.session(bookmarks=bookmarks, default_access_mode=neo4j.READ_ACCESS) as session,
     ):
         for text in ("EXPLAIN RETURN 1", "CALL dbms.clientConfig()", "CALL db.bolt.getRaftStatus()"):
@@ -237,8 +237,8 @@ def test_statements_that_need_no_graph_leave_a_session_its_bookmark(cluster):
             assert session.last_bookmarks().raw_values == {ahead}, text
 
 
-def test_a_foreign_bookmark_is_refused(cluster):
-    follower = cluster.followers()[0]
+def test_a_foreign_bookmark_is_refused(shared_cluster):
+    follower = shared_cluster.followers()[0]
     for bookmark in ("graft:00000000000000000000000000000000:0:5", "nonsense"):
         with (
             follower.driver() as driver,
@@ -259,8 +259,8 @@ def test_an_idle_cluster_holds_no_election(cluster):
 
 
 @pytest.mark.smoke
-def test_reads_and_writes_over_the_routing_driver(cluster):
-    with cluster.driver() as driver:
+def test_reads_and_writes_over_the_routing_driver(shared_cluster):
+    with shared_cluster.driver() as driver:
         driver.execute_query("CREATE (:r {id: 1})")
         records, _, _ = driver.execute_query("MATCH (n:r) RETURN n.id AS id", routing_=neo4j.RoutingControl.READ)
         assert [r["id"] for r in records] == [1]

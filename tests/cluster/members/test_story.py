@@ -34,29 +34,29 @@ def is_voter(cluster, node_id):
 
 
 @pytest.mark.smoke
-def test_members_are_listed_on_every_node(cluster):
-    leader = cluster.leader()
+def test_members_are_listed_on_every_node(shared_cluster):
+    leader = shared_cluster.leader()
     expected = [
         {
             "node_id": i,
-            "ip": cluster.host(i),
+            "ip": shared_cluster.host(i),
             "bolt_port": s.config["bolt_port"],
             "bolt_raft_port": s.config["bolt_raft_port"],
             "is_leader": s is leader,
             "is_learner": False,
         }
-        for i, s in sorted(cluster.servers.items())
+        for i, s in sorted(shared_cluster.servers.items())
     ]
-    for server in cluster.servers.values():
+    for server in shared_cluster.servers.values():
         wait_for(
             lambda s=server: sorted(s.raft_nodes(), key=lambda r: r["node_id"]) == expected,
             f"node {server.node_id} lists all",
         )
 
 
-def test_status_on_every_node(cluster):
-    leader = cluster.leader()
-    for server in cluster.servers.values():
+def test_status_on_every_node(shared_cluster):
+    leader = shared_cluster.leader()
+    for server in shared_cluster.servers.values():
         status = server.raft_status()
         assert status["id"] == server.node_id
         assert status["lead"] == leader.node_id
@@ -169,14 +169,14 @@ def test_leadership_is_transferred(cluster):
         ("CALL db.bolt.transferRaftLeader(9)", {}, "9"),
     ],
 )
-def test_bad_membership_calls_are_refused(cluster, call, parameters, words):
+def test_bad_membership_calls_are_refused(shared_cluster, call, parameters, words):
     if parameters == "member":
-        peer = cluster.peer(2)
+        peer = shared_cluster.peer(2)
         parameters = {"ip": peer["ip"], "bolt": peer["bolt_port"], "raft": peer["bolt_raft_port"]}
     with pytest.raises(neo4j.exceptions.Neo4jError) as raised:
-        cluster.leader().write(call, parameters)
+        shared_cluster.leader().write(call, parameters)
     assert words in raised.value.message.lower()
-    assert len(cluster.leader().raft_nodes()) == 3
+    assert len(shared_cluster.leader().raft_nodes()) == 3
 
 
 def test_the_last_voter_stays(standalone):

@@ -7,7 +7,7 @@ import threading
 
 import neo4j
 import pytest
-from harness import Server
+from harness import AUTH, Server
 
 pytestmark = [pytest.mark.sanitized, pytest.mark.concurrent]
 
@@ -17,15 +17,15 @@ ROUNDS = 40
 
 @pytest.fixture(params=["standalone", "cluster"])
 def database(request):
-    """A driver for writes; reads go wherever it routes them."""
-    fixture = request.getfixturevalue(request.param)
+    """A routing driver for an empty graph."""
     if request.param == "standalone":
-        driver = neo4j.GraphDatabase.driver(
-            fixture.bolt_uri.replace("bolt://", "neo4j://"), auth=("admin", "73@TuGraph")
-        )
+        uri = request.getfixturevalue("shared_server").bolt_uri.replace("bolt://", "neo4j://")
+        driver = neo4j.GraphDatabase.driver(uri, auth=AUTH)
     else:
-        driver = fixture.driver()
+        driver = request.getfixturevalue("shared_cluster").driver()
     with driver:
+        with driver.session() as session:
+            session.run("CALL db.dropDB()").consume()
         yield driver
 
 
