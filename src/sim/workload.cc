@@ -14,6 +14,7 @@
 #include "sim/workloads/history.h"
 #include "sim/workloads/keys.h"
 #include "sim/workloads/rollbacks.h"
+#include "sim/workloads/rules.h"
 #include "sim/workloads/schema.h"
 #include "sim/workloads/sessions.h"
 #include "sim/workloads/stored.h"
@@ -89,9 +90,9 @@ std::optional<graph::GraphView> Workload::leaders_view(raft::LogIndex at_least) 
 }
 
 const std::vector<std::string>& workload_names() {
-  static const std::vector<std::string> kNames = {"bank",     "append", "unique",    "schema",   "bulk",   "databases",
-                                                  "history",  "busy",   "keys",      "expiry",   "copies", "crossing",
-                                                  "counters", "stored", "handovers", "sessions", "texts",  "rollbacks"};
+  static const std::vector<std::string> kNames = {
+      "bank",   "append",   "unique",   "schema", "bulk",      "databases", "history", "busy",      "keys", "expiry",
+      "copies", "crossing", "counters", "stored", "handovers", "sessions",  "texts",   "rollbacks", "rules"};
   return kNames;
 }
 
@@ -99,6 +100,7 @@ std::unique_ptr<Workload> make_workload(const std::string& name, SimCluster& clu
   if (name == "bank") return std::make_unique<BankWorkload>(cluster, seed);
   if (name == "append") return std::make_unique<AppendWorkload>(cluster, seed);
   if (name == "unique") return std::make_unique<UniqueWorkload>(cluster, seed);
+  if (name == "rules") return std::make_unique<RulesWorkload>(cluster, seed);
   if (name == "schema") return std::make_unique<SchemaWorkload>(cluster, seed);
   if (name == "bulk") return std::make_unique<BulkWorkload>(cluster, seed);
   if (name == "databases") return std::make_unique<DatabasesWorkload>(cluster, seed);
