@@ -19,6 +19,7 @@
 #include "cypher/procedures/used_database.h"
 #include "cypher/runtime/quarantine_check.h"
 #include "cypher/semantic/analyzer.h"
+#include "cypher/semantic/condition.h"
 #include "cypher/semantic/notifications.h"
 #include "cypher/server_command.h"
 #include "env/crash/running_statement.h"
@@ -621,6 +622,7 @@ class Engine final : public QueryEngine, public NestedStatements {
 
 std::unique_ptr<QueryEngine> QueryEngine::create(std::shared_ptr<const ProcedureRegistry> procedures,
                                                  PlannerOptions options, MemoryPool* plans) {
+  enable_conditions();
   return std::make_unique<Engine>(std::move(procedures), options, plans);
 }
 

@@ -199,7 +199,9 @@ class InProcessDatabase {
         GRAFT_TRY(checked.ok() ? work.finish_check(tasks[0]) : work.drop_checked(tasks[0]));
       }
       append(work, work.take_change_set());
-      bool waits = std::find(waited_for.begin(), waited_for.end(), tasks[0]) != waited_for.end();
+      const bool waits = std::ranges::any_of(waited_for, [&](const graph::SchemaTask& task) {
+        return task == tasks[0] || (!task.constraint.empty() && task.constraint == tasks[0].constraint);
+      });
       if (!failure.empty() && waits && status.ok()) status = Error{ErrorCode::kConstraintCreationFailed, failure};
     }
     return status;

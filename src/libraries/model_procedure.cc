@@ -46,8 +46,8 @@ constexpr ModelListing kModelListings[] = {
      "SHOW INDEXES YIELD name, type, entityType, labelsOrTypes, properties, state, populationPercent, "
      "owningConstraint, createStatement ORDER BY name"},
     {"constraint", "Constraints",
-     "SHOW CONSTRAINTS YIELD name, type, entityType, labelsOrTypes, properties, propertyType, createStatement "
-     "ORDER BY name"},
+     "SHOW CONSTRAINTS YIELD name, type, entityType, labelsOrTypes, properties, enforcedLabel, propertyType, "
+     "createStatement ORDER BY name"},
     {"trigger", "Triggers",
      "CALL apoc.trigger.list() YIELD name, query, selector, owner, state "
      "RETURN name, query AS statement, coalesce(selector.phase, 'before') AS schedule, owner, state ORDER BY name"},

@@ -94,12 +94,13 @@ const graph::List& rows_in(const Value& v) {
   return v.as_list();
 }
 
-// Writes one row. If a constraint or a type does not allow it, undoes the write and counts the error.
+// Writes one row. If a rule on its own properties does not allow it, undoes the write and counts the error. Other rules
+// depend on later rows, and are left to the commit.
 template <class F>
 void attempt(GraphMutations& t, int64_t* good, Tally* tally, F&& work) {
   auto savepoint = t.savepoint();
   Status status = work();
-  if (status.ok()) status = t.check_constraints();
+  if (status.ok()) status = t.check_properties_since(savepoint);
   if (status.ok()) {
     ++*good;
     return;

@@ -25,6 +25,12 @@ NUMBERS = itertools.count()
 PASSWORD = "a long secret"
 DEFINITIONS = [
     "CREATE CONSTRAINT FOR (a:Account) REQUIRE a.id IS UNIQUE",
+    (
+        "ALTER CURRENT GRAPH TYPE ADD {(:Doc => {size :: INTEGER} CLOSED), (:Doc)-[:HAS =>]->(:Chunk), "
+        "CONSTRAINT sized FOR (d:Doc) REQUIRE d.size > 0, CONSTRAINT tree FOR p = ()-[:CITES]->+() REQUIRE acyclic(p), "
+        "CONSTRAINT owned FOR (c:Chunk) REQUIRE COUNT { (c)<-[:HAS]-() } = 1}"
+    ),
+    "CREATE (:Doc {size: 1})-[:HAS]->(:Chunk)",
     "CALL apoc.custom.declareFunction('floor() :: INTEGER', 'RETURN 0')",
     (
         "CALL apoc.trigger.add('guard', 'UNWIND $createdNodes AS n CALL apoc.util.validate("
@@ -195,7 +201,15 @@ def phones(server, user, database):
 
 def check_copy(server, database, orders, triggers_run):
     assert value(server, database, "MATCH (o:Order) RETURN count(o)") == orders
-    for statement, reason in [("CREATE (:Account {id: 1})", "already exists"), ("CREATE ({balance: -1})", "overdrawn")]:
+    for statement, reason in [
+        ("CREATE (:Account {id: 1})", "already exists"),
+        ("CREATE ({balance: -1})", "overdrawn"),
+        ("CREATE (:Doc {size: 0})", "`sized`"),
+        ("CREATE (:Doc {other: 0})", "CLOSED"),
+        ("CREATE (:Doc)-[:HAS]->()", "label `Chunk`"),
+        ("MATCH (d:Doc) DETACH DELETE d", "`owned`"),
+        ("MATCH (d:Doc) CREATE (d)-[:CITES]->(d)", "`tree`"),
+    ]:
         with pytest.raises(neo4j.exceptions.Neo4jError, match=reason):
             server.write(f"USE {database} {statement}")
     assert value(server, database, "CALL apoc.periodic.list() YIELD state RETURN state") == "paused"

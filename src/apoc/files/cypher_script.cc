@@ -7,6 +7,7 @@
 
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
 
@@ -18,6 +19,8 @@ constexpr const char *kImportLabel = "`UNIQUE IMPORT LABEL`", *kImportKey = "`UN
 // This property keeps MERGE from joining parallel relationships.
 constexpr const char* kParallelImportKey = "`UNIQUE IMPORT ID REL`";
 constexpr uint64_t kCleanedAtOnce = 20'000;
+constexpr std::string_view kListConstraints = "SHOW CONSTRAINTS YIELD labelsOrTypes, createStatement, name, type WHERE";
+constexpr std::string_view kIsShapeRule = "type =~ '.*_(CONDITION|DEGREE|UNIQUE_PAIR|ACYCLIC)'";
 
 // A value of APOC's option cypherFormat.
 struct ScriptStyle {
@@ -155,20 +158,30 @@ class ScriptWriter {
 
   void write_schema() {
     if (!style_.has_schema) return;
-    const char* const guard = out_.config.flag("ifNotExists", false) ? " IF NOT EXISTS" : "";
-    for (const char* listing :
-         {"SHOW INDEXES YIELD labelsOrTypes, createStatement, name, owningConstraint WHERE owningConstraint IS NULL",
-          "SHOW CONSTRAINTS YIELD labelsOrTypes, createStatement, name"}) {
-      for (const Row& row : schema_rows(listing)) {
-        const auto exported = [&](const Value& name) { return tokens_.contains(std::string(name.as_string())); };
-        if (row[0].is_null() || row[1].is_null() || std::ranges::none_of(row[0].items(), exported)) continue;
-        std::string text(row[1].as_string());
-        statement(text.insert(text.find('`') + graph::quoted_name(row[2].as_string()).size(), guard));
-      }
-    }
+    write_listed(
+        "SHOW INDEXES YIELD labelsOrTypes, createStatement, name, owningConstraint WHERE owningConstraint IS NULL");
+    write_listed(fmt::format("{} NOT {}", kListConstraints, kIsShapeRule));
     if (marked_nodes_ > 0)
-      statement(fmt::format("CREATE CONSTRAINT UNIQUE_IMPORT_NAME{} FOR (node:{}) REQUIRE (node.{}) IS UNIQUE", guard,
+      statement(fmt::format("CREATE CONSTRAINT UNIQUE_IMPORT_NAME{} FOR (node:{}) REQUIRE (node.{}) IS UNIQUE", guard(),
                             kImportLabel, kImportKey));
+  }
+
+  const char* guard() const { return out_.config.flag("ifNotExists", false) ? " IF NOT EXISTS" : ""; }
+
+  void write_listed(const std::string& listing) {
+    for (const Row& row : schema_rows(listing.c_str())) {
+      const auto exported = [&](const Value& name) { return tokens_.contains(std::string(name.as_string())); };
+      if (row[0].is_null() || row[1].is_null() || std::ranges::none_of(row[0].items(), exported)) continue;
+      std::string text(row[1].as_string());
+      statement(text.insert(text.find('`') + graph::quoted_name(row[2].as_string()).size(), guard()));
+    }
+  }
+
+  // These come last: a minimum needs the relationships, and a closed label would refuse the script's own property.
+  void write_shape_rules() {
+    for (const Row& row : schema_rows("CYPHER 25 SHOW CURRENT GRAPH TYPE"))
+      if (std::string text = graph::add_elements_statement(row[0].as_string()); !text.empty()) statement(text);
+    write_listed(fmt::format("{} {}", kListConstraints, kIsShapeRule));
   }
 
   // A user who may not list the schema gets a script without it.
@@ -185,11 +198,12 @@ class ScriptWriter {
     for (uint64_t done = 0; done < marked_relationships_; done += kCleanedAtOnce)
       statement(fmt::format("MATCH ()-[r]->() WHERE r.{0} IS NOT NULL WITH r LIMIT {1} REMOVE r.{0}",
                             kParallelImportKey, kCleanedAtOnce));
-    if (!style_.has_schema || marked_nodes_ == 0) return;
+    if (!style_.has_schema) return;
     for (uint64_t done = 0; done < marked_nodes_; done += kCleanedAtOnce)
       statement(fmt::format("MATCH (n:{0})  WITH n LIMIT {1} REMOVE n:{0} REMOVE n.{2}", kImportLabel, kCleanedAtOnce,
                             kImportKey));
-    statement("DROP CONSTRAINT UNIQUE_IMPORT_NAME");
+    if (marked_nodes_ > 0) statement("DROP CONSTRAINT UNIQUE_IMPORT_NAME");
+    write_shape_rules();
   }
 
   // :Label{key:value}; empty if no constraint identifies the node.

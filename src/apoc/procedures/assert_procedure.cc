@@ -6,6 +6,7 @@
 #include "apoc/procedures/support.h"
 #include "cypher/functions/function_helpers.h"
 #include "cypher/runtime/nested_statement.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
@@ -94,6 +95,7 @@ class SchemaAssertion {
              "INDEX " + graph::quoted_name(index.name), &indexes_);
     }
     for (const graph::ConstraintDefinition& c : catalog.constraints()) {
+      if (c.dependent || graph::is_shape_rule(c.kind)) continue;  // the arguments cannot describe these either
       const bool unique = c.kind == graph::ConstraintKind::kUnique || c.kind == graph::ConstraintKind::kKey;
       if (review(existing(c.entity, c.label_or_type, c.keys), unique, "CONSTRAINT " + graph::quoted_name(c.name),
                  &constraints_))

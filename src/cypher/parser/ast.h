@@ -536,6 +536,7 @@ enum class CommandKind : uint8_t {
   kDropIndex,
   kCreateConstraint,
   kDropConstraint,
+  kGraphType,  // parser/graph_type_command.h
   kShow,
   kAccess,    // parser/access_command.h
   kDatabase,  // parser/database_command.h
@@ -574,7 +575,9 @@ struct CreateConstraintCommand : Command {
   bool if_not_exists = false;
   std::string label_or_type;
   std::vector<std::string> keys;
-  TypeExpr* type = nullptr;  // kPropertyType
+  TypeExpr* type = nullptr;         // kPropertyType
+  graph::RuleShape shape;           // without its tokens
+  std::vector<std::string> tokens;  // the names of those
   Expr* options = nullptr;
 };
 struct DropConstraintCommand : Command {
@@ -602,6 +605,7 @@ enum class ShowKind : uint8_t {
   kAliases,
   kDroppedDatabases,
   kServers,
+  kGraphType,
 };
 struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or SHOW ... WHERE
   ShowCommand() : Command(CommandKind::kShow) {}

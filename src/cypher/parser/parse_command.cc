@@ -7,6 +7,7 @@ namespace graft::cypher {
 Command* Parser::command() {
   const Position position = here();
   Command* out = database_command();
+  if (out == nullptr) out = graph_type_command();
   if (out == nullptr) out = access_command();
   if (out != nullptr) {
   } else if (is_word("CREATE") && token(1).kind == TokenKind::kIdentifier && !is_symbol("=", 2)) {
@@ -177,7 +178,7 @@ CreateConstraintCommand* Parser::create_constraint() {
 }
 
 // The type of a property constraint, which must be a type that can be stored.
-TypeExpr* Parser::property_type(graph::EntityKind entity) {
+TypeExpr* Parser::property_type(graph::EntityKind entity, bool in_element_type) {
   const Position position = here();
   TypeExpr* type = type_expression();
   const auto refuse = [&](const char* why) {
@@ -190,6 +191,7 @@ TypeExpr* Parser::property_type(graph::EntityKind entity) {
   const std::vector<TypeExpr*> alternatives =
       type->kind == TypeKind::kUnion ? type->members : std::vector<TypeExpr*>{type};
   for (const TypeExpr* t : alternatives) {
+    if (in_element_type && (t->kind == TypeKind::kMap || type->kind == TypeKind::kAny)) continue;
     if (t->kind != TypeKind::kList) {
       if (!storable(t->kind) && t->kind != TypeKind::kVector) refuse("");
       continue;
@@ -200,54 +202,6 @@ TypeExpr* Parser::property_type(graph::EntityKind entity) {
     if (!inner->not_null) refuse(" Lists cannot have nullable inner types.");
   }
   return type;
-}
-
-void Parser::constraint_requirement(CreateConstraintCommand* out) {
-  std::string variable;
-  expect_symbol("(");
-  if (symbol(")")) {
-    out->entity = graph::EntityKind::kRelationship;
-    arrow_part("<");
-    expect_dash();
-    expect_symbol("[");
-    variable = expect_name("a variable");
-    expect_symbol(":");
-    out->label_or_type = expect_name("a relationship type");
-    expect_symbol("]");
-    expect_dash();
-    arrow_part(">");
-    expect_symbol("(");
-  } else {
-    variable = expect_name("a variable");
-    expect_symbol(":");
-    out->label_or_type = expect_name("a label");
-  }
-  expect_symbol(")");
-  expect_word("REQUIRE");
-  out->keys = property_list(variable, true);
-  if (symbol("::")) {
-    out->constraint_kind = graph::ConstraintKind::kPropertyType;
-    out->type = property_type(out->entity);
-    return;
-  }
-  expect_word("IS");
-  if (words("NOT", "NULL")) {
-    out->constraint_kind = graph::ConstraintKind::kExists;
-  } else if (symbol("::") || word("TYPED")) {
-    out->constraint_kind = graph::ConstraintKind::kPropertyType;
-    out->type = property_type(out->entity);
-  } else {
-    if (!word("NODE") && !word("RELATIONSHIP")) word("REL");
-    if (word("KEY")) {
-      out->constraint_kind = graph::ConstraintKind::kKey;
-    } else {
-      expect_word("UNIQUE");
-      out->constraint_kind = graph::ConstraintKind::kUnique;
-    }
-  }
-  const bool single = out->constraint_kind == graph::ConstraintKind::kExists ||
-                      out->constraint_kind == graph::ConstraintKind::kPropertyType;
-  if (single && out->keys.size() != 1) fail("This constraint is for one property", here());
 }
 
 Command* Parser::drop_command() {
@@ -299,6 +253,12 @@ void Parser::show_kind(ShowCommand* out) {
     }
     if (is_word("CONSTRAINT") || is_word("CONSTRAINTS")) {
       noun(ShowKind::kConstraints);
+      return;
+    }
+    if (is_word("CURRENT") && is_word("GRAPH", 1) && is_word("TYPE", 2)) {
+      needs_cypher25("SHOW CURRENT GRAPH TYPE");
+      next_ += 2;
+      noun(ShowKind::kGraphType);
       return;
     }
     if (is_word("PROCEDURE") || is_word("PROCEDURES")) {

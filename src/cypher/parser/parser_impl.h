@@ -16,6 +16,7 @@
 
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
+#include "cypher/parser/graph_type_command.h"
 #include "cypher/parser/lexer.h"
 #include "cypher/parser/parser.h"
 
@@ -197,7 +198,7 @@ class Parser {
   Expr* shortest_path_expression();
   Expr* properties();  // {..} or parameter after a pattern's name
   TypeExpr* type_expression();
-  TypeExpr* property_type(graph::EntityKind entity);
+  TypeExpr* property_type(graph::EntityKind entity, bool in_element_type = false);
   TypeExpr* type_atom();
   void vector_type(TypeExpr* type);
   graph::CoordinateType coordinate_type();
@@ -213,7 +214,6 @@ class Parser {
   CreateIndexCommand* create_index(graph::IndexKind kind);
   void index_target(CreateIndexCommand* out);
   CreateConstraintCommand* create_constraint();
-  void constraint_requirement(CreateConstraintCommand* out);
   std::vector<std::string> property_list(const std::string& variable, bool parentheses_optional);
   Command* drop_command();
   void command_name(std::string* name, Expr** parameter);
@@ -227,6 +227,37 @@ class Parser {
   ShowCommand* show_or_terminate();  // null: neither starts here
   ShowClause* show_clause();         // the same
   std::vector<Expr*> expression_list();
+
+  // ---- What constraints require (parse_constraint.cc)
+  struct ElementReference {  // alias:Label =>
+    Position position;
+    std::string variable{}, name{};
+    bool is_identifying = false;
+  };
+  void constraint_requirement(CreateConstraintCommand* out, ElementReference* in_graph_type = nullptr);
+  void requirement(const std::string& variable, CreateConstraintCommand* out);
+  bool property_requirement_follows() const;
+  void property_requirement(const std::string& variable, CreateConstraintCommand* out);
+  graph::ConstraintKind key_or_unique();
+  graph::Direction rule_arrow(std::vector<std::string>* types, bool* repeats = nullptr);
+  void expect_rule_node(const std::string& variable);
+  void degree_requirement(const std::string& variable, CreateConstraintCommand* out);
+  void pair_requirement(CreateConstraintCommand* out);
+  void acyclic_requirement(CreateConstraintCommand* out);
+
+  // ---- Graph types (parse_graph_type.cc)
+  struct GraphTypeDraft;
+  GraphTypeCommand* graph_type_command();  // null: none starts here
+  void resolve_aliases(const GraphTypeDraft& draft) const;
+  void graph_type_constraint(GraphTypeDraft* draft);
+  CreateConstraintCommand* new_constraint(GraphTypeDraft* draft, Position position);
+  bool implies();
+  ElementReference element_reference();
+  void element_type(GraphTypeDraft* draft);
+  ElementType* declare_element(GraphTypeDraft* draft, const ElementName& name, const ElementReference& own) const;
+  void element_body(GraphTypeDraft* draft, const ElementName& name, ElementType* out);
+  void declared_property(GraphTypeDraft* draft, const ElementName& name, ElementType* out);
+  void inline_requirement(GraphTypeDraft* draft, const ElementName& name, const std::string& alias);
 
   // ---- Commands about users and roles (parse_access_command.cc)
   Command* access_command();  // null: none starts here

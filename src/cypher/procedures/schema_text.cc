@@ -54,6 +54,14 @@ std::string_view constraint_type_name(const ConstraintDefinition& c) {
     case ConstraintKind::kKey: return node ? "NODE_KEY" : "RELATIONSHIP_KEY";
     case ConstraintKind::kExists: return node ? "NODE_PROPERTY_EXISTENCE" : "RELATIONSHIP_PROPERTY_EXISTENCE";
     case ConstraintKind::kPropertyType: return node ? "NODE_PROPERTY_TYPE" : "RELATIONSHIP_PROPERTY_TYPE";
+    case ConstraintKind::kImpliedLabel: return "NODE_LABEL_EXISTENCE";
+    case ConstraintKind::kSourceLabel: return "RELATIONSHIP_SOURCE_LABEL";
+    case ConstraintKind::kTargetLabel: return "RELATIONSHIP_TARGET_LABEL";
+    case ConstraintKind::kClosed: return node ? "NODE_CLOSED" : "RELATIONSHIP_CLOSED";
+    case ConstraintKind::kCondition: return node ? "NODE_CONDITION" : "RELATIONSHIP_CONDITION";
+    case ConstraintKind::kDegree: return "NODE_DEGREE";
+    case ConstraintKind::kUniquePair: return "RELATIONSHIP_UNIQUE_PAIR";
+    case ConstraintKind::kAcyclic: return "RELATIONSHIP_ACYCLIC";
   }
   return "";
 }

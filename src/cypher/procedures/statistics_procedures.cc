@@ -83,10 +83,12 @@ Value constraint_statistics(const graph::Catalog& catalog) {
                                          "Property type constraint"};
   List constraints;
   for (const graph::ConstraintDefinition& c : graph::proven_constraints(catalog)) {
-    constraints.push_back(Value::map({{c.entity == graph::EntityKind::kNode ? "label" : "relationshipType",
-                                       Value::string(token_name_in(catalog, c.entity, c.label_or_type))},
-                                      {"properties", key_names_in(catalog, c.keys)},
-                                      {"type", Value::string(kKinds[static_cast<size_t>(c.kind)])}}));
+    const auto kind = static_cast<size_t>(c.kind);
+    constraints.push_back(
+        Value::map({{c.entity == graph::EntityKind::kNode ? "label" : "relationshipType",
+                     Value::string(token_name_in(catalog, c.entity, c.label_or_type))},
+                    {"properties", key_names_in(catalog, c.keys)},
+                    {"type", Value::string(kind < std::size(kKinds) ? kKinds[kind] : constraint_type_name(c))}}));
   }
   return Value::list(std::move(constraints));
 }

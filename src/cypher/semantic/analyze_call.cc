@@ -6,9 +6,11 @@
 #include "base/error_detail.h"
 #include "cypher/parser/access_command.h"
 #include "cypher/parser/database_command.h"
+#include "cypher/parser/graph_type_command.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/command_effects.h"
+#include "cypher/semantic/condition.h"
 #include "cypher/semantic/tugraph_syntax.h"
 
 namespace graft::cypher {
@@ -217,11 +219,15 @@ void Analyzer::command(Command* c) {
     case CommandKind::kDropIndex: return check(static_cast<DropIndexCommand*>(c)->name_parameter);
     case CommandKind::kCreateConstraint: {
       auto* create = static_cast<CreateConstraintCommand*>(c);
+      if (create->constraint_kind == graph::ConstraintKind::kCondition) create->keys = keys_of_condition(create->shape);
       check(create->name_parameter);
       check(create->options);
       return;
     }
     case CommandKind::kDropConstraint: return check(static_cast<DropConstraintCommand*>(c)->name_parameter);
+    case CommandKind::kGraphType:
+      for (CreateConstraintCommand* constraint : static_cast<GraphTypeCommand*>(c)->constraints) command(constraint);
+      return;
     case CommandKind::kShow: {
       Scope scope;
       return show(static_cast<ShowCommand*>(c), &scope, Scope{});

@@ -30,10 +30,13 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
                                                        {"entityType", true},
                                                        {"labelsOrTypes", true},
                                                        {"properties", true},
+                                                       {"enforcedLabel", true, true},
                                                        {"ownedIndex", true},
                                                        {"propertyType", true},
+                                                       {"classification", false, true},
                                                        {"options", false},
                                                        {"createStatement", false}};
+  static const std::vector<ShowColumn> kGraphType = {{"specification", true}};
   static const std::vector<ShowColumn> kProcedures = {{"name", true},
                                                       {"description", true},
                                                       {"mode", true},
@@ -176,6 +179,7 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
     case ShowKind::kPrivilegeCommands: return kPrivilegeCommands;
     case ShowKind::kIndexes: return kIndexes;
     case ShowKind::kConstraints: return kConstraints;
+    case ShowKind::kGraphType: return kGraphType;
     case ShowKind::kProcedures: return kProcedures;
     case ShowKind::kFunctions: return kFunctions;
     case ShowKind::kDatabases: return kDatabases;
@@ -209,6 +213,7 @@ void Analyzer::show(ShowCommand* c, Scope* scope, const Scope& fixed) {
     for (const ShowColumn& column : columns) {
       // SHOW DEFAULT DATABASE and SHOW HOME DATABASE lack these columns, as in Neo4j.
       if ((c->default_database || c->home_database) && (column.name == "default" || column.name == "home")) continue;
+      if (column.is_of_cypher25 && language_ == LanguageVersion::kCypher5) continue;
       if (column.by_default || c->yield_star) c->yields.push_back({column.name, column.name, c->position, kNoSlot});
     }
   }

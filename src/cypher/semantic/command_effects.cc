@@ -9,6 +9,7 @@ namespace {
 Effects effects_of_show(ShowKind kind) {
   switch (kind) {
     case ShowKind::kIndexes:
+    case ShowKind::kGraphType:
     case ShowKind::kConstraints: return {Effect::kListsSchema};
     case ShowKind::kProcedures:
     case ShowKind::kFunctions:
@@ -37,6 +38,7 @@ Effects effects_of(const Command& command) {
     case CommandKind::kCreateIndex:
     case CommandKind::kDropIndex:
     case CommandKind::kCreateConstraint:
+    case CommandKind::kGraphType:
     case CommandKind::kDropConstraint: return {Effect::kReadsGraph, Effect::kWritesGraph, Effect::kChangesSchema};
     case CommandKind::kShow: return effects_of_show(static_cast<const ShowCommand&>(command).show);
     case CommandKind::kDatabase: return {Effect::kChangesDatabases};

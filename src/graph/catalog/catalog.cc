@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "graph/catalog/schema_lookup.h"
+#include "graph/catalog/shape_rules.h"
 
 namespace graft::graph {
 namespace {
@@ -37,6 +38,8 @@ TaskState task_state(const Catalog& catalog, const SchemaTask& task, std::string
   }
   if (task.kind == SchemaTask::Kind::kCheckConstraint) {
     const ConstraintDefinition* constraint = data.constraint(task.constraint);
+    for (const ConstraintDefinition& c : data.constraints())
+      if (!c.proof.id.empty() && c.proof.id == task.constraint) constraint = &c;
     if (constraint == nullptr) return TaskState::kFailed;
     return constraint->validating ? TaskState::kUnderWay : TaskState::kDone;
   }

@@ -28,7 +28,39 @@ struct IndexDefinition {
   std::string options;  // encoded map
 };
 
-enum class ConstraintKind : uint8_t { kUnique, kKey, kExists, kPropertyType };
+// The numbers are stored. The kinds from kImpliedLabel on need kFormatWithShapeRules (shape_rules.h).
+enum class ConstraintKind : uint8_t {
+  kUnique,
+  kKey,
+  kExists,
+  kPropertyType,
+  kImpliedLabel,  // the node also has the label tokens[0]
+  kSourceLabel,   // the relationship's start node has the label tokens[0]
+  kTargetLabel,   // the same for its end node
+  kClosed,        // the entity has no properties but `keys`, and the `shared_keys` of its other labels
+  kCondition,     // `condition` holds for the entity's `keys`
+  kDegree,        // the node has `min` to `max` relationships of the types `tokens` in `direction`
+  kUniquePair,    // no other relationship of the type joins the same nodes; kBoth: in either direction
+  kAcyclic,       // the relationships of the types `tokens` form no cycle. label_or_type is the first of those types
+};
+
+// What the kinds from kImpliedLabel on require, as ConstraintKind describes.
+struct RuleShape {
+  std::vector<uint32_t> tokens;
+  Direction direction = Direction::kOutgoing;
+  uint64_t min = 0, max = UINT64_MAX;
+  std::string variable, condition;                             // Cypher as it was written, and its name for the entity
+  std::vector<std::pair<LabelId, PropertyKeyId>> shared_keys;  // sorted
+  bool operator==(const RuleShape&) const = default;
+};
+
+// The rules that one statement adds to a large graph share one verdict (GraphMutations::replace_constraints).
+struct SharedProof {
+  std::string id;                     // the name of their SchemaTask, which stays after the verdict; empty: none
+  std::string final_name;             // set while a replaced rule has the name that this rule is going to get
+  std::vector<std::string> replaced;  // the rules that a success drops; only one of the new rules lists them
+  bool operator==(const SharedProof&) const = default;
+};
 
 struct ConstraintDefinition {
   std::string name;
@@ -39,6 +71,9 @@ struct ConstraintDefinition {
   std::string property_type;         // kPropertyType: as written, normalised
   IndexId backing_index = kNoToken;  // for kUnique and kKey
   bool validating = false;           // new writes must comply; existing data is still being checked
+  bool dependent = false;            // part of an element type of the graph type, and changed only with that
+  RuleShape shape{};
+  SharedProof proof{};
 };
 
 // TuGraph's typed schema for one label or type (db.createVertexLabel, db.createEdgeLabel): BOOL, INT8 ... INT64, FLOAT,

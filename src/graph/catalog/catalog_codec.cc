@@ -1,6 +1,7 @@
 #include "graph/catalog/catalog_codec.h"
 
 #include "graph/catalog/catalog_data.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/catalog/stored_statement.h"
 #include "graph/pages/layout.h"
 
@@ -9,6 +10,7 @@ namespace graft::graph {
 namespace {
 
 constexpr uint8_t kCatalogFormat = 2;
+constexpr uint8_t kValidatingFlag = 1, kDependentFlag = 2, kShapeFollowsFlag = 4;  // of a constraint
 
 void encode_numbers(const std::vector<uint32_t>& numbers, ByteWriter* out) {
   out->varint(numbers.size());
@@ -45,6 +47,40 @@ void decode_tokens(ByteReader* in, uint32_t limit, TokenTable* tokens) {
     uint64_t id = in->varint();
     if (!in->ok() || id >= limit || !tokens->add(static_cast<uint32_t>(id), name)) in->fail();
   }
+}
+
+void encode_shape_and_proof(const ConstraintDefinition& c, ByteWriter* out) {
+  encode_numbers(c.shape.tokens, out);
+  out->u8(static_cast<uint8_t>(c.shape.direction));
+  out->varint(c.shape.min);
+  out->varint(c.shape.max);
+  out->bytes(c.shape.variable);
+  out->bytes(c.shape.condition);
+  out->varint(c.shape.shared_keys.size());
+  for (const auto& [label, key] : c.shape.shared_keys) {
+    out->varint(label);
+    out->varint(key);
+  }
+  out->bytes(c.proof.id);
+  out->bytes(c.proof.final_name);
+  out->varint(c.proof.replaced.size());
+  for (const std::string& name : c.proof.replaced) out->bytes(name);
+}
+
+void decode_shape_and_proof(ByteReader* in, ConstraintDefinition* c) {
+  c->shape.tokens = decode_numbers(in);
+  c->shape.direction = decode_enum(in, Direction::kBoth);
+  c->shape.min = in->varint();
+  c->shape.max = in->varint();
+  c->shape.variable = in->bytes();
+  c->shape.condition = in->bytes();
+  for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) {
+    const auto label = static_cast<LabelId>(in->varint());
+    c->shape.shared_keys.emplace_back(label, static_cast<PropertyKeyId>(in->varint()));
+  }
+  c->proof.id = in->bytes();
+  c->proof.final_name = in->bytes();
+  for (uint64_t n = in->varint(); n > 0 && in->ok(); --n) c->proof.replaced.emplace_back(in->bytes());
 }
 
 }  // namespace
@@ -87,19 +123,26 @@ void encode_constraint(const ConstraintDefinition& c, ByteWriter* out) {
   encode_numbers(c.keys, out);
   out->bytes(c.property_type);
   out->varint(c.backing_index);
-  out->u8(c.validating ? 1 : 0);
+  const bool has_shape = needs_format_of_shape_rules(c);
+  out->u8(static_cast<uint8_t>((c.validating ? kValidatingFlag : 0) | (c.dependent ? kDependentFlag : 0) |
+                               (has_shape ? kShapeFollowsFlag : 0)));
+  if (has_shape) encode_shape_and_proof(c, out);
 }
 
 ConstraintDefinition decode_constraint(ByteReader* in) {
   ConstraintDefinition c;
   c.name = in->bytes();
-  c.kind = decode_enum(in, ConstraintKind::kPropertyType);
+  c.kind = decode_enum(in, ConstraintKind::kAcyclic);
   c.entity = decode_enum(in, EntityKind::kRelationship);
   c.label_or_type = static_cast<uint32_t>(in->varint());
   c.keys = decode_numbers(in);
   c.property_type = in->bytes();
   c.backing_index = static_cast<IndexId>(in->varint());
-  c.validating = in->u8() != 0;
+  const uint8_t flags = in->u8();
+  c.validating = (flags & kValidatingFlag) != 0;
+  c.dependent = (flags & kDependentFlag) != 0;
+  if ((flags & kShapeFollowsFlag) != 0) decode_shape_and_proof(in, &c);
+  if (requires_label(c.kind) && c.shape.tokens.size() != 1) in->fail();
   return c;
 }
 

@@ -108,6 +108,7 @@ class TypeText {
 }  // namespace
 
 bool conforms(std::string_view property_type, const Value& value) {
+  if (value.type() == ValueType::kMap) return property_type.contains("MAP");
   return value.is_null() || (!is_nested(value) && TypeText(property_type).matches_any(value));
 }
 

@@ -1,5 +1,8 @@
 #include "graph/catalog/schema_lookup.h"
 
+#include <algorithm>
+
+#include "graph/catalog/shape_rules.h"
 #include "graph/pages/layout.h"
 
 namespace graft::graph {
@@ -22,6 +25,7 @@ SchemaLookup::SchemaLookup(const CatalogData& catalog) {
     schemas_.emplace(Token(schema.entity, schema.label_or_type), &schema);
     checks_values_[static_cast<size_t>(schema.entity)] = checks_presence_[static_cast<size_t>(schema.entity)] = true;
   }
+  for (const size_t entity : {0u, 1u}) checks_at_commit_[entity] |= checks_presence_[entity];
   find_tasks(catalog);
 }
 
@@ -43,11 +47,21 @@ void SchemaLookup::add(const IndexDefinition& index) {
 }
 
 void SchemaLookup::add(const ConstraintDefinition& constraint) {
-  constraints_by_token_[Token(constraint.entity, constraint.label_or_type)].push_back(&constraint);
+  const ConstraintKind kind = constraint.kind;
+  constraints_by_kind_[kind].push_back(&constraint);
+  if (kind != ConstraintKind::kAcyclic)
+    constraints_by_token_[Token(constraint.entity, constraint.label_or_type)].push_back(&constraint);
   for (const PropertyKeyId key : constraint.keys) note_use(constraint.entity, key, kConstrained);
   const auto entity = static_cast<size_t>(constraint.entity);
-  if (constraint.kind == ConstraintKind::kPropertyType) checks_values_[entity] = true;
-  else if (constraint.kind != ConstraintKind::kUnique) checks_presence_[entity] = true;
+  checks_values_[entity] |= kind == ConstraintKind::kPropertyType;
+  checks_presence_[entity] |= kind == ConstraintKind::kExists || kind == ConstraintKind::kKey;
+  checks_at_commit_[entity] |= is_shape_rule(kind);
+  has_closed_[entity] |= kind == ConstraintKind::kClosed;
+  has_minimums_ |= is_minimum(constraint);
+  // These rules also depend on entities of the other kind.
+  if (requires_label(kind) || kind == ConstraintKind::kDegree) checks_at_commit_ = {true, true};
+  if (kind == ConstraintKind::kDegree || kind == ConstraintKind::kAcyclic)
+    for (const TypeId type : constraint.shape.tokens) constraints_over_type_[type].push_back(&constraint);
 }
 
 void SchemaLookup::find_tasks(const CatalogData& catalog) {
@@ -55,11 +69,14 @@ void SchemaLookup::find_tasks(const CatalogData& catalog) {
     if (index.state != IndexState::kPopulating) continue;
     SchemaTask task{SchemaTask::Kind::kBuildIndex, index.id};
     for (const ConstraintDefinition& c : catalog.constraints())
-      if (c.backing_index == index.id) task.constraint = c.name;
+      if (c.backing_index == index.id) task.constraint = task_name_of(c);
     tasks_.push_back(std::move(task));
   }
-  for (const ConstraintDefinition& c : catalog.constraints())
-    if (c.validating) tasks_.push_back({SchemaTask::Kind::kCheckConstraint, kNoToken, c.name});
+  for (const ConstraintDefinition& c : catalog.constraints()) {
+    if (!c.validating) continue;
+    SchemaTask task{SchemaTask::Kind::kCheckConstraint, kNoToken, task_name_of(c)};
+    if (!std::ranges::contains(tasks_, task)) tasks_.push_back(std::move(task));
+  }
   for (const LabelSchema& s : catalog.schemas())
     if (s.validating) tasks_.push_back({SchemaTask::Kind::kCheckSchema, kNoToken, {}, s.entity, s.label_or_type});
 }

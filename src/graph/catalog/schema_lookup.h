@@ -34,6 +34,9 @@ class SchemaLookup {
   Constraints constraints_on(EntityKind entity, uint32_t token) const {
     return list(constraints_by_token_, Token(entity, token));
   }
+  // The rules about relationships of this type that belong to a label or to several types: degrees and cycles.
+  Constraints constraints_over(TypeId type) const { return list(constraints_over_type_, type); }
+  Constraints constraints_of_kind(ConstraintKind kind) const { return list(constraints_by_kind_, kind); }
 
   bool is_indexed(EntityKind entity, PropertyKeyId key) const { return (uses(key) & bit(entity, kIndexed)) != 0; }
   bool is_constrained(EntityKind entity, PropertyKeyId key) const {
@@ -43,6 +46,10 @@ class SchemaLookup {
   bool checks_values(EntityKind entity) const { return checks_values_[static_cast<size_t>(entity)]; }
   // Whether a constraint or a schema may demand a property.
   bool checks_presence(EntityKind entity) const { return checks_presence_[static_cast<size_t>(entity)]; }
+  // Whether a change of such an entity may break a rule that is checked at the commit.
+  bool checks_at_commit(EntityKind entity) const { return checks_at_commit_[static_cast<size_t>(entity)]; }
+  bool has_closed(EntityKind entity) const { return has_closed_[static_cast<size_t>(entity)]; }
+  bool has_minimums() const { return has_minimums_; }
 
   const std::vector<SchemaTask>& tasks() const { return tasks_; }  // see schema_tasks
 
@@ -75,8 +82,11 @@ class SchemaLookup {
   absl::flat_hash_map<Token, std::vector<const IndexDefinition*>> indexes_by_token_;
   absl::flat_hash_map<TokenAndKey, std::vector<const IndexDefinition*>> indexes_by_key_;
   absl::flat_hash_map<Token, std::vector<const ConstraintDefinition*>> constraints_by_token_;
+  absl::flat_hash_map<TypeId, std::vector<const ConstraintDefinition*>> constraints_over_type_;
+  absl::flat_hash_map<ConstraintKind, std::vector<const ConstraintDefinition*>> constraints_by_kind_;
   std::vector<uint8_t> key_uses_;  // KeyUse bits, indexed by property key
-  std::array<bool, 2> checks_values_{}, checks_presence_{};
+  std::array<bool, 2> checks_values_{}, checks_presence_{}, checks_at_commit_{}, has_closed_{};
+  bool has_minimums_ = false;
   std::vector<SchemaTask> tasks_;
 };
 

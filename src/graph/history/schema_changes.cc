@@ -1,6 +1,7 @@
 #include "graph/history/schema_changes.h"
 
 #include "graph/catalog/catalog_codec.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/proven_rules.h"
 #include "graph/read/stored_format.h"
 #include "graph/search/search_options.h"
@@ -17,9 +18,7 @@ bool has_object(const CatalogData& catalog, const IndexDefinition& index) {
 
 bool has_object(const CatalogData& catalog, const ConstraintDefinition& constraint) {
   const ConstraintDefinition* other = catalog.constraint(constraint.name);
-  return other != nullptr && other->kind == constraint.kind && other->entity == constraint.entity &&
-         other->label_or_type == constraint.label_or_type && other->keys == constraint.keys &&
-         other->property_type == constraint.property_type;
+  return other != nullptr && same_rule(*other, constraint);
 }
 
 bool has_object(const CatalogData& catalog, const LabelSchema& schema) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/hidden_values.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/relabelling.h"
@@ -59,7 +60,9 @@ bool RestrictedCatalog::shows(const IndexDefinition& index) const {
 }
 
 bool RestrictedCatalog::shows(const ConstraintDefinition& constraint) const {
+  const EntityKind of_tokens = requires_label(constraint.kind) ? EntityKind::kNode : EntityKind::kRelationship;
   return shows(constraint.entity, constraint.label_or_type) &&
+         std::ranges::all_of(constraint.shape.tokens, [&](uint32_t token) { return shows(of_tokens, token); }) &&
          std::all_of(constraint.keys.begin(), constraint.keys.end(), [&](PropertyKeyId key) { return shows_key(key); });
 }
 

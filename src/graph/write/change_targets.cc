@@ -42,6 +42,10 @@ bool ChangeTargets::add(const Change& c) {
   }
   if (const auto* made = std::get_if<change::CreateIndex>(&c); made != nullptr && made->index.unique)
     unique_indexes_.push_back(made->index);
+  // The earlier changes were not searched for cycles, and their replay does not search either.
+  if (const auto* made = std::get_if<change::CreateConstraint>(&c);
+      made != nullptr && made->constraint.kind == ConstraintKind::kAcyclic)
+    return false;
   if (is_one_of<change::CreateIndex, change::CreateConstraint>(c)) {
     adds_rules_ = true;
     return true;

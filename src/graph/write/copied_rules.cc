@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "graph/catalog/shape_rules.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -22,15 +23,32 @@ std::string primary_key_name(const CatalogData& catalog, const LabelSchema& sche
 
 Status copy_indexes(const CatalogData& source, GraphTransaction& target) {
   for (ConstraintDefinition constraint : source.constraints()) {
+    if (is_shape_rule(constraint.kind) || awaits_shared_proof(constraint)) continue;
+    constraint.proof = {};
     constraint.backing_index = kNoToken;
     constraint.validating = false;
     GRAFT_TRY(target.create_constraint(std::move(constraint)));
   }
   for (IndexDefinition index : source.indexes()) {
     if (index.state == IndexState::kFailed || target.view().catalog_data().index(index.name) != nullptr) continue;
+    if (const ConstraintDefinition* owner = source.constraint(index.name); owner && awaits_shared_proof(*owner))
+      continue;
     index.state = IndexState::kOnline;
     index.failure.clear();
     GRAFT_TRY(target.create_index(std::move(index)));
+  }
+  return {};
+}
+
+// A rule that is created as validating is not checked against the data.
+Status copy_shape_rules(const CatalogData& source, GraphTransaction& target) {
+  for (ConstraintDefinition rule : source.constraints()) {
+    if (!is_shape_rule(rule.kind) || rule.validating) continue;
+    const SchemaTask check{.kind = SchemaTask::Kind::kCheckConstraint, .constraint = rule.name};
+    rule.proof = {};
+    rule.validating = true;
+    GRAFT_TRY(target.create_constraint(std::move(rule)));
+    GRAFT_TRY(target.finish_check(check));
   }
   return {};
 }

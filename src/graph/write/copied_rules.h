@@ -15,6 +15,8 @@ namespace graft::graph {
 // Creates the source's indexes and constraints in the target. The target is still empty, so they are online at once,
 // and are maintained as the data arrives.
 Status copy_indexes(const CatalogData& source, GraphTransaction& target);
+// Creates the source's proven shape rules, which copy_indexes() leaves out. The target must have all the data by now.
+Status copy_shape_rules(const CatalogData& source, GraphTransaction& target);
 
 // The copied constraints and indexes that the source is still validating or building. The data may violate them.
 class UnprovenRules {

@@ -114,6 +114,9 @@ class GraphMutations {
   // stay, this checks the existing data beforehand. The work is charged to the WorkMeter.
   Status precheck_new_rules();
   Status drop_constraint(std::string_view name);
+  // Drops and creates constraints as a whole. If existing data has to be checked in the background, the new rules share
+  // one SchemaTask, and the old rules stay until that has succeeded. A new rule may have the name of a dropped one.
+  Status replace_constraints(const std::vector<std::string>& dropped, std::vector<ConstraintDefinition> added);
   Status create_label_schema(LabelSchema schema);
   Status drop_label_schema(EntityKind entity, uint32_t label_or_type);
   // Replaces a schema (its primary field stays). New writes must comply; the caller takes care of existing data.
@@ -152,7 +155,7 @@ class GraphMutations {
   // Makes the commit keep the history's records for one further retention time, as every undo does.
   void protect_history();
 
-  // End of a statement / transaction: deferred checks (dangling relationships, existence constraints).
+  // End of a statement / transaction: deferred checks (dangling relationships, and rules/rule_checker.h).
   Status check_constraints();
   // The same at the end of a client's work. Leaves the checks to the commit if a trigger may still complete the data.
   Status check_before_triggers();
@@ -162,6 +165,8 @@ class GraphMutations {
   // The savepoint is valid until take_change_set(), or until a rollback to an older savepoint.
   Savepoint savepoint();
   void rollback_to(Savepoint savepoint);
+  // Checks the changes since the savepoint against the rules on entities' own properties, ahead of the commit.
+  Status check_properties_since(Savepoint savepoint);
 
   // A position for changes_since(), with which caches of graph data stay up to date. Valid as long as a savepoint.
   size_t change_position() const;

@@ -174,6 +174,7 @@ bool GraphTransaction::redo(GraphTransaction& old, const Progress& until) {
   State &s = *state_, &before = *old.state_;
   const State::Mark start = s.here();
   bool fits = true;
+  restrict(old.view().access());  // so that the rules' guard learns which entities are the transaction's own
   if (until.change_bytes != 0) {
     const ChangeSetBytes changes = old.change_set(until.change_bytes);
     ChangeReader reader(changes);
@@ -234,6 +235,7 @@ Result<RelationshipId> GraphMutations::create_relationship(TypeId type, NodeId s
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&type, 1}, properties));
   if (!state_->writer.catalog().type_tokens().has(type)) return state_->unknown_token("relationship type", kMaxTokens);
+  if (state_->restricted) GRAFT_TRY(state_->rule_guard.may_create({type, start, end}));
   GRAFT_TRY(state_->check_new_values(EntityKind::kRelationship, {&type, 1}, properties));
   RelationshipId id = state_->relationship_id(type);
   if (state_->is_left_out(EntityKind::kNode, start) || state_->is_left_out(EntityKind::kNode, end)) [[unlikely]] {
@@ -256,11 +258,13 @@ Status GraphMutations::restore_relationship(RelationshipId id, const Relationshi
                                             const PropertyList& properties) {
   if (state_->privileges.applies())
     GRAFT_TRY(state_->privileges.may_create(EntityKind::kRelationship, {&record.type, 1}, properties));
+  if (state_->restricted) GRAFT_TRY(state_->rule_guard.may_create(record));
   return state_->create_relationship(id, record.type, record.start, record.end, properties);
 }
 
 Status GraphMutations::restore_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   if (state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_set(kind, id, key));
+  if (state_->restricted) GRAFT_TRY(state_->rule_guard.may_set(kind, id, key));
   return state_->set_property(kind, id, key, value, true);
 }
 
@@ -281,6 +285,7 @@ bool GraphMutations::State::is_left_out(EntityKind kind, uint64_t id) const {
 
 Status GraphMutations::State::set_new_value(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   if (is_left_out(kind, id)) return {};
+  if (restricted) GRAFT_TRY(rule_guard.may_set(kind, id, key));
   GRAFT_TRY(check_nesting_allowed(key, value));
   if (writer.catalog().lookup().is_indexed(kind, key) && is_mistaken_timestamp(value) &&
       exists(view.unrecorded(), {kind, id}))
@@ -305,6 +310,11 @@ Status GraphMutations::change_labels(NodeId id, std::vector<LabelId> labels, boo
     for (const LabelId label : labels) GRAFT_TRY(state_->privileges.may_label(label, add));
   }
   if (state_->is_left_out(EntityKind::kNode, id)) return {};
+  if (state_->restricted) {
+    const RuleGuard& guard = state_->rule_guard;
+    for (const LabelId label : labels)
+      GRAFT_TRY(add ? guard.may_add_label(id, label) : guard.may_remove_label(id, label));
+  }
   const CatalogData& catalog = state_->writer.catalog();
   for (const LabelId label : add ? std::span(labels) : std::span<LabelId>()) {
     for (const IndexDefinition* index : catalog.lookup().indexes_on(EntityKind::kNode, label)) {
@@ -326,12 +336,14 @@ Status GraphMutations::delete_relationship(RelationshipId id) {
   if (state_->privileges.applies()) [[unlikely]]
     GRAFT_TRY(state_->privileges.may_delete(EntityKind::kRelationship, id));
   if (state_->is_left_out(EntityKind::kRelationship, id)) return {};
+  if (state_->restricted) GRAFT_TRY(state_->rule_guard.may_delete(id));
   return state_->delete_relationship(id);
 }
 
 Status GraphMutations::detach_delete_node(NodeId id) {
   if (state_->is_left_out(EntityKind::kNode, id)) return {};
   if (!state_->writer.node_exists(id)) return state_->missing(EntityKind::kNode, id);
+  if (state_->restricted) GRAFT_TRY(state_->rule_guard.may_detach(id));
   constexpr size_t kListedAtOnce = 1 << 16;
   std::vector<RelationshipId> relationships;
   do {

@@ -56,7 +56,8 @@ class GraphTransaction final : public GraphMutations {
   // Lowers max_entities for the next slice if they hold much text to index. At least 1.
   uint64_t slice_size(IndexId index, uint64_t max_entities) const;
   // Checks the next max_entities entities, starting at `from`, against a constraint or schema that is validating;
-  // writes nothing. Returns the entity to continue with, kNoId at the end. kConstraintCreationFailed: one violates it.
+  // writes nothing. Returns the position at which this transaction continues, or kNoId at the end.
+  // kConstraintCreationFailed: an entity violates the rule.
   Result<uint64_t> check_existing(const SchemaTask& task, uint64_t from, uint64_t max_entities);
   Status finish_check(const SchemaTask& task);  // ends validation
   Status drop_checked(const SchemaTask& task);  // removes the constraint or schema, and its index
@@ -73,7 +74,9 @@ class GraphTransaction final : public GraphMutations {
   // Of everything since construction, including what was rolled back.
   ReplayCost replay_cost() const;
   // From now on a change fails with kTimeout, before it is made, if the cost would grow by more than this in all.
+  // That also limits the deferred checks, which can be repeated after such a failure.
   void limit_cost(std::optional<ReplayCost> more);
+  bool awaits_costly_checks() const;  // whether check_constraints() may run conditions or search for cycles
   // Makes the events of the commit's record ahead of its end. False: they would take more than max_bytes.
   bool draft_record(Enrichment mode, uint64_t max_bytes);
   // Ends a commit, and returns its change set. Work may continue in the same fork: that is how the lane puts many
@@ -134,6 +137,7 @@ class GraphTransaction final : public GraphMutations {
   // a follower). check (lane): verifies uniqueness and existence again, records the changes as this transaction's own,
   // and undoes them on an error. Without check (apply): trusts and records nothing; discard the fork after an error.
   // Errors: kCorruption: malformed, or not meant for this version; with check also kConflict and kConstraintViolation.
+  // A check repeats no search for cycles, so the caller must have validated the reads of the changes' transaction.
   Status replay(std::string_view change_set, bool check, std::span<const Addition> additions = {});
 
   // Takes a new fork of `present` back to the state after a commit in its history's window. Only reads or release_fork

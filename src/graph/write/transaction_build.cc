@@ -2,10 +2,9 @@
 
 #include <algorithm>
 
-#include <absl/algorithm/container.h>
+#include <absl/cleanup/cleanup.h>
 
-#include "graph/catalog/schema_check.h"
-#include "graph/read/block_sequence.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/hidden_values.h"
 #include "graph/write/transaction_state.h"
 
@@ -70,77 +69,27 @@ Result<bool> GraphMutations::State::build_slice(IndexId id, uint64_t max_entitie
   return index_builder.build_slice(*index, max_entities, failure);
 }
 
-Status GraphMutations::State::check_entity(const ConstraintDefinition& c, uint64_t id) {
-  if (!absl::c_linear_search(writer.labels_or_type(c.entity, id), c.label_or_type)) return {};
-  for (PropertyKeyId key : c.keys) {
-    const bool of_type = c.kind == ConstraintKind::kPropertyType;
-    const Value value = of_type ? writer.property(c.entity, id, key) : Value();
-    if (of_type ? conforms(c.property_type, value) : writer.has_property(c.entity, id, key)) continue;
-    const CatalogData& catalog = writer.catalog();
-    bool node = c.entity == EntityKind::kNode;
-    std::string who = (node ? "Node(" : "Relationship(") + std::to_string(id) + ") with " +
-                      (node ? "label `" : "type `") +
-                      (node ? catalog.label_name(c.label_or_type) : catalog.type_name(c.label_or_type)) + "`";
-    std::string rule = of_type ? " required to have property `" + catalog.property_key_name(key) + "` of type `" +
-                                     c.property_type + "`, but it is " + to_text(value)
-                               : " must have the property `" + catalog.property_key_name(key) + "`";
-    return creation_failed(writer.catalog(), c, who + rule);
-  }
-  return {};
-}
-
-Status GraphMutations::State::check_entity(const LabelSchema& schema, uint64_t id) {
-  if (!absl::c_linear_search(writer.labels_or_type(schema.entity, id), schema.label_or_type)) return {};
-  GRAFT_TRY(check_present(schema.entity, id));
-  for (PropertyKeyId key : writer.property_keys(schema.entity, id)) {
-    Value value = writer.property(schema.entity, id, key), fitted = value;
-    GRAFT_TRY(check_value(schema.entity, id, key, &fitted));
-    if (!identical(value, fitted))
-      return Error{ErrorCode::kConstraintViolation, "existing value " + to_text(value) + " of `" +
-                                                        writer.catalog().property_key_name(key) + "` does not fit"};
-  }
-  if (schema.entity == EntityKind::kNode) return {};
-  RelationshipRecord r = writer.relationship(id);
-  if (writer.node_exists(r.start) && writer.node_exists(r.end)) return check_ends(r.type, r.start, r.end);
-  return {};
-}
-
 Result<uint64_t> GraphMutations::State::check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities) {
-  const CatalogData& catalog = writer.catalog();
-  uint64_t next = from;
-  std::shared_ptr<ReadSet> paused = std::exchange(read_set, nullptr);  // covered by the term for rules
-  Status status;
-  if (task.kind == SchemaTask::Kind::kCheckConstraint) {
-    const ConstraintDefinition* constraint = catalog.constraint(task.constraint);
-    if (constraint == nullptr)
-      status = Error{ErrorCode::kConstraintNotFound, "No constraint called `" + task.constraint + "`"};
-    else
-      status = walk_entities(view, constraint->entity, constraint->label_or_type, max_entities, &next,
-                             [&](uint64_t id) { return check_entity(*constraint, id); });
-  } else {
-    const LabelSchema* schema = catalog.schema(task.entity, task.label_or_type);
-    if (schema == nullptr) status = Error{ErrorCode::kLabelNotFound, "the label or type has no schema"};
-    else
-      status = walk_entities(view, task.entity, task.label_or_type, max_entities, &next,
-                             [&](uint64_t id) { return check_entity(*schema, id); });
-    if (!status.ok() && status.error().code == ErrorCode::kConstraintViolation)
-      status = Error{ErrorCode::kConstraintCreationFailed, status.error().message};
-  }
-  read_set = std::move(paused);
-  if (!status.ok()) return seen().restriction() != nullptr ? without_stored_values(status.error()) : status.error();
+  // No read is recorded, since the lane's replay of a new rule checks the existing data again.
+  const absl::Cleanup resume = [this, paused = std::exchange(read_set, nullptr)] { read_set = paused; };
+  Result<uint64_t> next = rules.prove(task, from, max_entities);
+  if (!next.ok() && restricted) return without_stored_values(next.error());
   return next;
 }
 
 Status GraphMutations::State::finish_check(const SchemaTask& task) {
   const CatalogData& before = writer.catalog();
   bool constraint = task.kind == SchemaTask::Kind::kCheckConstraint;
-  if (constraint && before.constraint(task.constraint) == nullptr)
+  const bool is_shared = constraint && !rules_of_proof(before, task.constraint).empty();
+  if (constraint && !is_shared && before.constraint(task.constraint) == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + task.constraint + "`"};
   if (!constraint && before.schema(task.entity, task.label_or_type) == nullptr)
     return Error{ErrorCode::kLabelNotFound, "the label or type has no schema"};
   remember_catalog();
   CatalogData& catalog = writer.edit_catalog();
-  if (constraint) {
+  if (is_shared) {
+    accept_shared_proof(task.constraint);
+  } else if (constraint) {
     for (ConstraintDefinition& c : catalog.edit_constraints())
       if (c.name == task.constraint) c.validating = false;
   } else {
@@ -158,7 +107,13 @@ Status GraphMutations::State::finish_check(const SchemaTask& task) {
 
 Result<bool> GraphTransaction::index_build_slice(IndexId index, uint64_t max_entities, std::string* failure) {
   GRAFT_TRY(state_->rebuild_if_outdated(index));
-  return state_->build_slice(index, max_entities, failure);
+  std::string proof;
+  for (const ConstraintDefinition& c : state_->writer.catalog().constraints())
+    if (c.backing_index == index && awaits_shared_proof(c)) proof = c.proof.id;
+  GRAFT_TRY_ASSIGN(const bool has_more, state_->build_slice(index, max_entities, failure));
+  // A failed build has removed its own constraint, and takes the other rules of its statement along.
+  if (!proof.empty() && state_->writer.catalog().index(index) == nullptr) GRAFT_TRY(state_->reject_shared_proof(proof));
+  return has_more;
 }
 
 // No kind of change says that an index has failed, so it is dropped, and created again in that state.
@@ -188,11 +143,15 @@ Result<uint64_t> GraphTransaction::check_existing(const SchemaTask& task, uint64
   return state_->check_range(task, from, max_entities);
 }
 
-Status GraphTransaction::finish_check(const SchemaTask& task) { return state_->finish_check(task); }
+Status GraphTransaction::finish_check(const SchemaTask& task) {
+  GRAFT_TRY(state_->drop_replaced_rules(task.constraint));
+  return state_->finish_check(task);
+}
 
 Status GraphTransaction::drop_checked(const SchemaTask& task) {
   if (task.kind == SchemaTask::Kind::kCheckConstraint) {
     const CatalogData& catalog = state_->writer.catalog();
+    if (!rules_of_proof(catalog, task.constraint).empty()) return state_->reject_shared_proof(task.constraint);
     for (const LabelSchema& s : catalog.schemas())
       if (s.entity == EntityKind::kNode && task.constraint == primary_constraint(catalog, s.label_or_type))
         return drop_label_schema(s.entity, s.label_or_type);

@@ -16,6 +16,8 @@ void GraphMutations::State::forget_changes() {
   writer.release_dropped_graphs();
   marks.clear();
   pending.truncate(0);
+  checked_notes = 0;
+  rule_guard.forget_created();
   counters = {};
   changes.clear();
   additions.clear();

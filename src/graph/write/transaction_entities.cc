@@ -92,7 +92,8 @@ Status GraphMutations::State::create_node(NodeId id, std::vector<LabelId> labels
     return s;
   }
   label_terms(id, set);
-  touch(EntityKind::kNode, id);
+  note_for_rules({.id = id});
+  if (restricted) rule_guard.note_created(EntityKind::kNode, id);
   record(ChangeKind::kCreateNode, [&](ByteWriter& w) {
     w.varint(id);
     w.varint(labels.size());
@@ -119,7 +120,7 @@ Status GraphMutations::State::create_relationship(RelationshipId id, TypeId type
   if (is_checked() && writer.meta().relationship_count >= kMaxDegree) GRAFT_TRY(check_degrees(writer, start, end));
   if (id > kMaxEntityId || writer.relationship_exists(id))
     return Error{ErrorCode::kConflict, "relationship id " + std::to_string(id) + " is taken"};
-  if (is_checked()) GRAFT_TRY(check_ends(type, start, end));
+  if (is_checked()) GRAFT_TRY(rules.check_schema_ends(type, start, end));
   Mark mark = here();
   if (!writer.insert_relationship(id, type, start, end))
     return Error{ErrorCode::kConflict, "relationship id " + std::to_string(id) + " is in a block of another type"};
@@ -135,7 +136,8 @@ Status GraphMutations::State::create_relationship(RelationshipId id, TypeId type
     terms.write_relationship(type, start, end);
     terms.write_type_membership(type);
   }
-  touch(EntityKind::kRelationship, id);
+  note_for_rules({.id = id, .entity = EntityKind::kRelationship});
+  if (restricted) rule_guard.note_created(EntityKind::kRelationship, id);
   record(ChangeKind::kCreateRelationship, [&](ByteWriter& w) {
     w.varint(id);
     w.varint(type);
@@ -227,7 +229,7 @@ Status GraphMutations::State::set_property(EntityKind kind, uint64_t id, Propert
   if (removal_of_nothing && reads() != nullptr) reads()->note_store(id, relationship, key, false);
   if (removal_of_nothing) return {};
   GRAFT_TRY(write_property(kind, id, key, &value));
-  touch(kind, id);
+  note_property(kind, id, key, value.is_null());
   record_property(kind, id, key, value);
   if (count) ++counters.properties_set;
   if (count && value.is_null()) ++counters.properties_removed;
@@ -298,7 +300,7 @@ Status GraphMutations::State::change_labels(NodeId id, std::vector<LabelId> labe
   for (const LabelId label : labels) {
     remember({.kind = UndoRecord::Kind::kLabels, .token = old, .id = id});
     if (is_checked()) terms.write_label(id, label);
-    touch(EntityKind::kNode, id);
+    note_for_rules({id, label, add ? Note::Kind::kGainedLabel : Note::Kind::kLostLabel});
     record(add ? ChangeKind::kAddLabel : ChangeKind::kRemoveLabel, [&](ByteWriter& w) {
       w.varint(id);
       w.varint(label);
@@ -334,7 +336,7 @@ Status GraphMutations::State::delete_node(NodeId id) {
   writer.erase_node(id);
   remember({.kind = UndoRecord::Kind::kDeletedNode, .token = set, .id = id});
   label_terms(id, set);
-  if (is_checked()) add_pending({id, false, true});
+  if (is_checked()) add_note({.id = id, .kind = Note::Kind::kDeletedNode});
   record(ChangeKind::kDeleteNode, [&](ByteWriter& w) { w.varint(id); });
   ++counters.nodes_deleted;
   return {};
@@ -353,6 +355,10 @@ Status GraphMutations::State::delete_relationship(RelationshipId id) {
     terms.write_entity(id, true);
     terms.write_relationship(r.type, r.start, r.end);
     terms.write_type_membership(r.type);
+    if (writer.catalog().lookup().has_minimums()) {
+      add_note({r.start, r.type, Note::Kind::kLostOutgoing});
+      add_note({r.end, r.type, Note::Kind::kLostIncoming});
+    }
   }
   record(ChangeKind::kDeleteRelationship, [&](ByteWriter& w) { w.varint(id); });
   ++counters.relationships_deleted;

@@ -35,6 +35,7 @@ Status GraphMutations::increment_property(EntityKind kind, uint64_t id, Property
   State& s = *state_;
   GRAFT_CHECK(s.reads() != nullptr);
   if (s.privileges.applies()) GRAFT_TRY(s.privileges.may_set(kind, id, key));
+  if (s.restricted) GRAFT_TRY(s.rule_guard.may_set(kind, id, key));
   const std::optional<Value> own_sum = s.add_to_present(kind, id, key, addends);
   const bool is_sum = own_sum && identical(*own_sum, sum);
   Status stored = is_sum ? s.check_timestamp(kind, s.writer.labels_or_type(kind, id), key, sum) : Status();

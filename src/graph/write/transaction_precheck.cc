@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/block_sequence.h"
 #include "graph/write/indexing/constraint_text.h"
 #include "graph/write/maintenance/expiry.h"
@@ -64,6 +65,9 @@ Status GraphMutations::precheck_new_rules() {
   State& s = *state_;
   const WriteCounters& done = s.counters;
   if (done.unfinished.empty()) return {};
+  for (const SchemaTask& task : done.unfinished)
+    if (!task.joined && !rules_of_proof(s.writer.catalog(), task.constraint).empty())
+      return s.check_proof_stands_alone(task.constraint);
   WriteCounters others;
   others += done;
   others.constraints_added = 0;
@@ -77,6 +81,8 @@ Status GraphMutations::precheck_new_rules() {
     const bool is_first = !std::exchange(task.is_prechecked, true);
     if (is_first)
       read_all_values(s.view.unrecorded(), constraint->entity, constraint->label_or_type, constraint->keys, s.reads());
+    if (is_first && s.reads() != nullptr)  // only rules on degrees and cycles have tokens here
+      for (const TypeId type : constraint->shape.tokens) s.reads()->read_type_scan(type);
     if (task.kind == SchemaTask::Kind::kCheckConstraint) {  // later writes are checked by the constraint itself
       for (uint64_t next = is_first ? 0 : kNoId; next != kNoId; WorkMeter::steps(kCheckedAtOnce)) {
         GRAFT_TRY_ASSIGN(next, s.check_range(task, next, kCheckedAtOnce));

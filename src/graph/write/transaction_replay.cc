@@ -54,7 +54,7 @@ struct GraphMutations::State::Replayer {
   Status operator()(const change::SetLabel& c) const { return s.change_labels(c.id, {c.label}, c.add); }
 
   Status operator()(const change::CreateIndex& c) const {
-    Status created = s.apply_create_index(c.index);
+    Status created = s.apply_create_index(c.index, c.index.state == IndexState::kPopulating);
     // A duplicate was committed after the statement ran. The statement's rerun reports the duplicate in its own terms.
     if (!created.ok() && created.error().code == ErrorCode::kConstraintViolation)
       return Error{ErrorCode::kConflict, created.error().message};
@@ -169,7 +169,7 @@ Status GraphTransaction::replay(std::string_view change_set, bool check, std::sp
   ChangeReader reader(change_set);
   Status status = s.replay_changes(&reader, additions);
   if (status.ok()) status = reader.status();
-  if (status.ok() && check) status = s.check_pending();
+  if (status.ok() && check) status = s.check_pending(RuleChecker::Scope::kAllButCycles);
   if (!status.ok() && check) s.back_to(mark);
   if (status.ok() && s.mode == WriteMode::kReplayWithHistory) {
     s.history.capture_replayed();

@@ -1,21 +1,18 @@
-// Constraints and typed schemas: immediate checks, and those at the end of a statement.
+// The checks of values and of unique indexes, and the notes for the checks at the commit (rules/rule_checker.h).
 
 #include <algorithm>
-#include <functional>
 
-#include <absl/algorithm/container.h>
 #include <fmt/format.h>
 
 #include "base/error_detail.h"
 #include "base/work_meter.h"
 #include "graph/access/database_records.h"
-#include "graph/catalog/schema_check.h"
 #include "graph/read/restricted_reads.h"
 #include "graph/value/cypher_text.h"
 #include "graph/value/nested_value.h"
 #include "graph/write/counter_limits.h"
-#include "graph/write/entity_rules.h"
 #include "graph/write/maintenance/expiry.h"
+#include "graph/write/rules/entity_rules.h"
 #include "graph/write/transaction_state.h"
 
 namespace graft::graph {
@@ -46,9 +43,11 @@ Status GraphMutations::State::check_key_size(const IndexDefinition& index, const
                                                     " bytes" + remedy};
 }
 
-void GraphMutations::State::touch(EntityKind kind, uint64_t id) {
-  if (!is_checked() || !writer.catalog().lookup().checks_presence(kind)) return;
-  add_pending({id, kind == EntityKind::kRelationship, false});
+void GraphMutations::State::note_property(EntityKind kind, uint64_t id, PropertyKeyId key, bool is_removed) {
+  if (!is_checked()) return;
+  const SchemaLookup& lookup = writer.catalog().lookup();
+  if (lookup.checks_at_commit(kind) && (is_removed || lookup.is_constrained(kind, key) || lookup.has_closed(kind)))
+    add_note({id, key, Note::Kind::kProperty, kind});
 }
 
 // The option governs only the values that a statement brings. Replays, undos and copies ignore it.
@@ -97,11 +96,7 @@ Status GraphMutations::State::check_value(EntityKind kind, uint64_t id, Property
     WorkMeter::room_for(bytes);
     *value = with_sorted_keys(*value);
   }
-  const CatalogData& catalog = writer.catalog();
-  if (!catalog.lookup().checks_values(kind)) return {};
-  if (reads() != nullptr && kind == EntityKind::kNode) reads()->read_labels(id);
-  return check_property_rules(catalog, kind, writer.labels_or_type(kind, id), key, catalog.property_key_name(key),
-                              value);
+  return writer.catalog().lookup().checks_values(kind) ? rules.check_value(kind, id, key, value) : Status();
 }
 
 Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
@@ -141,75 +136,7 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     uint64_t other = uniqueness.other_with_equal_key(index, key, id);
     if (other != kNoId) return uniqueness.duplicate(index, other);
   }
-  for (const ConstraintDefinition* on_label : catalog.lookup().constraints_on(EntityKind::kNode, label)) {
-    const ConstraintDefinition& c = *on_label;
-    if (c.kind != ConstraintKind::kPropertyType) continue;
-    if (reads() != nullptr) reads()->read_property(id, false, c.keys[0]);
-    if (!conforms(c.property_type, writer.property(EntityKind::kNode, id, c.keys[0])))
-      return Error{ErrorCode::kConstraintViolation,
-                   "Node(" + std::to_string(id) + "): a property is not " + c.property_type + " as constraint `" +
-                       c.name + "` asks",
-                   ErrorDetail::kPropertyType};
-  }
-  const LabelSchema* schema = catalog.schema(EntityKind::kNode, label);
-  if (schema == nullptr) return {};
-  for (const SchemaField& field : schema->fields) {
-    auto k = catalog.property_key(field.name);
-    if (!k) continue;
-    if (reads() != nullptr) reads()->read_property(id, false, *k);
-    const Value stored = writer.property(EntityKind::kNode, id, *k);
-    Value value = stored;
-    const Status fits = fit_field(field, &value);
-    // A new label converts nothing. An integer may stay in a field for floats, as it compares like one.
-    if (fits.ok() && (value.type() == stored.type() || value.type() == ValueType::kFloat)) continue;
-    const std::string rule = "Field `" + field.name + "` is " + field.type;
-    const RestrictedReads* restriction = seen().restriction();
-    if (restriction != nullptr && !restriction->sees_property(EntityKind::kNode, id, *k))
-      return Error{ErrorCode::kConstraintViolation, rule + ", and the node has another value that you may not see",
-                   ErrorDetail::kPropertyType};
-    GRAFT_TRY(fits);
-    return Error{ErrorCode::kConstraintViolation,
-                 rule + ": set it to " + to_text(value) + " before the node gets the label",
-                 ErrorDetail::kPropertyType};
-  }
-  return {};
-}
-
-Status GraphMutations::State::check_ends(TypeId type, NodeId start, NodeId end) {
-  const CatalogData& catalog = writer.catalog();
-  const LabelSchema* schema = catalog.schema(EntityKind::kRelationship, type);
-  if (schema == nullptr || schema->end_labels.empty()) return {};
-  if (reads() != nullptr) {
-    reads()->read_labels(start);
-    reads()->read_labels(end);
-  }
-  auto has_label = [&](NodeId id, const std::string& name) {
-    auto label = catalog.label(name);
-    if (!label) return false;
-    const std::vector<LabelId>& labels = writer.label_sets().set(writer.label_set_of(id));
-    return std::binary_search(labels.begin(), labels.end(), *label);
-  };
-  return check_end_labels(catalog, *schema, std::bind_front(has_label, start), std::bind_front(has_label, end));
-}
-
-// Existence constraints, keys and required fields.
-Status GraphMutations::State::check_present(EntityKind kind, uint64_t id) {
-  const CatalogData& catalog = writer.catalog();
-  bool relationship = kind == EntityKind::kRelationship;
-  if (reads() != nullptr && !relationship) reads()->read_labels(id);
-  auto present = [&](uint32_t token, PropertyKeyId key) -> Status {
-    if (reads() != nullptr) reads()->read_property(id, relationship, key);
-    if (writer.has_property(kind, id, key)) return {};
-    std::string who = relationship ? "Relationship(" : "Node(";
-    std::string of = relationship ? "type `" + catalog.type_name(token) : "label `" + catalog.label_name(token);
-    return Error{
-        ErrorCode::kConstraintViolation,
-        who + std::to_string(id) + ") with " + of + "` must have the property `" + catalog.property_key_name(key) + "`",
-        ErrorDetail::kMissingProperty};
-  };
-  for (uint32_t token : writer.labels_or_type(kind, id))
-    GRAFT_TRY(check_required_keys(catalog, kind, token, [&](PropertyKeyId key) { return present(token, key); }));
-  return {};
+  return rules.check_values_for_label(id, label);
 }
 
 Error GraphMutations::State::still_connected(NodeId id) const {
@@ -229,22 +156,41 @@ Error GraphMutations::State::still_connected(NodeId id) const {
           ErrorDetail::kRemainingRelationships};
 }
 
-Status GraphMutations::State::check_pending() {
+Status GraphMutations::State::check_notes(ChunkedBytes::Position from, RuleChecker::Scope scope) {
+  rules.begin(scope);
+  Note note;
+  for (; pending.read(&from).copy(reinterpret_cast<char*>(&note), sizeof(note)) != 0; from += sizeof(note)) {
+    if (note.kind == Note::Kind::kDeletedNode && !writer.node_exists(note.id)) {
+      if (scope != RuleChecker::Scope::kOwnProperties && writer.has_relationships(note.id))
+        return still_connected(note.id);
+    } else {
+      GRAFT_TRY(rules.check(note));
+    }
+  }
+  return rules.finish();
+}
+
+Status GraphMutations::State::check_pending(RuleChecker::Scope scope) {
   if (counters.catalog_bytes != 0 &&
       writer.reader().page(kMetaTable, kCatalogPage).size() + counters.catalog_bytes > kMaxGrowingPageBytes)
     return page_limit_reached("names and schema");
-  Pending p{};
-  for (ChunkedBytes::Position at = 0; pending.read(&at).copy(reinterpret_cast<char*>(&p), sizeof(p)) != 0;) {
-    at += sizeof(p);
-    if (p.deleted) {
-      if (!writer.node_exists(p.id) && writer.has_relationships(p.id)) return still_connected(p.id);
-      continue;
-    }
-    bool exists = p.relationship ? writer.relationship_exists(p.id) : writer.node_exists(p.id);
-    if (exists) GRAFT_TRY(check_present(p.relationship ? EntityKind::kRelationship : EntityKind::kNode, p.id));
-  }
-  pending.truncate(0);
+  if (checked_notes == pending.end()) return {};
+  GRAFT_TRY(check_notes(checked_notes, scope));
+  checked_notes = pending.end();
   return {};
+}
+
+Status GraphMutations::check_properties_since(Savepoint savepoint) {
+  GRAFT_CHECK(savepoint < state_->marks.size());
+  GRAFT_TRY(state_->privileges.check_names());
+  return state_->check_notes(state_->marks[savepoint].pending, RuleChecker::Scope::kOwnProperties);
+}
+
+bool GraphTransaction::awaits_costly_checks() const {
+  if (state_->checked_notes == state_->pending.end()) return false;
+  const SchemaLookup& lookup = state_->writer.catalog().lookup();
+  return !lookup.constraints_of_kind(ConstraintKind::kCondition).empty() ||
+         !lookup.constraints_of_kind(ConstraintKind::kAcyclic).empty();
 }
 
 }  // namespace graft::graph

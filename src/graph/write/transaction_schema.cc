@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "base/checksum.h"
 #include "graph/catalog/schema_check.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/proven_rules.h"
 #include "graph/read/stored_format.h"
@@ -30,10 +33,6 @@ std::string made_up_name(const char* kind, const std::string& definition) {
 
 bool same_target(const IndexDefinition& a, const IndexDefinition& b) {
   return a.kind == b.kind && a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys;
-}
-
-bool same_target(const ConstraintDefinition& a, const ConstraintDefinition& b) {
-  return a.kind == b.kind && a.entity == b.entity && a.label_or_type == b.label_or_type && a.keys == b.keys;
 }
 
 Status check_shape(const IndexDefinition& definition) {
@@ -83,7 +82,7 @@ Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<
   return {};
 }
 
-Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
+Status GraphMutations::State::apply_create_index(IndexDefinition definition, bool has_twin) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
   if (search_terms_of(definition) != SearchTerms::kAbsent)
@@ -91,7 +90,7 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition) {
   for (const IndexDefinition& d : writer.catalog().indexes()) {
     if (d.name == definition.name || d.id == definition.id)
       return Error{ErrorCode::kIndexAlreadyExists, "There already exists an index called `" + d.name + "`"};
-    if (same_target(d, definition))
+    if (same_target(d, definition) && !(has_twin && d.unique && definition.unique))
       return Error{ErrorCode::kIndexAlreadyExists, "An equivalent index already exists: `" + d.name + "`"};
   }
   if (definition.id >= kMaxIndexes) return numbers_used_up("index", kUsableIndexes);
@@ -129,11 +128,20 @@ Status GraphMutations::State::apply_drop_index(IndexId id) {
 
 Status GraphMutations::State::apply_create_constraint(ConstraintDefinition constraint) {
   GRAFT_TRY(check_tokens(constraint.entity, {constraint.label_or_type}, constraint.keys));
-  if (constraint.keys.empty()) return Error{ErrorCode::kInvalidArgument, "a constraint needs property keys"};
+  GRAFT_TRY(check_tokens(requires_label(constraint.kind) ? EntityKind::kNode : EntityKind::kRelationship,
+                         constraint.shape.tokens, {}));
+  if (constraint.keys.empty() && !is_shape_rule(constraint.kind))
+    return Error{ErrorCode::kInvalidArgument, "a constraint needs property keys"};
+  if (is_checked() && needs_format_of_shape_rules(constraint) && !writer.may_write(kFormatWithShapeRules)) {
+    return Error{ErrorCode::kUnsupported,
+                 fmt::format("Graph types and this kind of constraint need format {}: upgrade all members, and call "
+                             "db.bolt.releaseFormat() if it is held",
+                             kFormatWithShapeRules)};
+  }
   for (const ConstraintDefinition& c : writer.catalog().constraints()) {
     if (c.name == constraint.name)
       return Error{ErrorCode::kConstraintAlreadyExists, "There already exists a constraint called `" + c.name + "`"};
-    if (same_target(c, constraint))
+    if (same_target(c, constraint) && !awaits_shared_proof(constraint))
       return Error{ErrorCode::kConstraintAlreadyExists, "An equivalent constraint already exists: `" + c.name + "`"};
   }
   Mark mark = here();
@@ -284,6 +292,9 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
   const bool pair_unique = is_pair_unique(definition);
   const bool expires = expire_after_ms(definition).has_value();
   if (expires && state_->privileges.applies()) GRAFT_TRY(state_->privileges.may_expire(definition));
+  for (const ConstraintDefinition* rule :
+       state_->writer.catalog().lookup().constraints_of_kind(ConstraintKind::kDegree))
+    GRAFT_TRY(state_->check_expiry_unblocked(*rule, definition));
   if (definition.kind == IndexKind::kFulltext) {
     const AnalysisVersion cluster = cluster_analysis(GraphView(state_->writer.graph(), nullptr));
     const bool is_copy = definition.id != kNoToken;
@@ -332,6 +343,11 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
     s.reads()->read_indexes();
     s.reads()->read_rules();
   }
+  if (is_shape_rule(constraint.kind) && s.restricted) {
+    return Error{ErrorCode::kForbidden,
+                 "Only a user who may read the whole graph can create this kind of constraint, because its check "
+                 "would reveal hidden data."};
+  }
   if (constraint.name.empty()) constraint.name = generated_name(constraint);
   for (const ConstraintDefinition& c : s.writer.catalog().constraints()) {
     if (c.name != constraint.name && !same_target(c, constraint)) continue;
@@ -341,44 +357,61 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
     // not store the earlier changes of a transaction that fails.
     return !has_changes() && join_build(c, exists).ok() ? Status() : Status(exists);
   }
-  State::Mark mark = s.here();
-  constraint.validating =
-      constraint.validating || s.index_builder.is_large(constraint.entity, {constraint.label_or_type});
-  if ((constraint.kind == ConstraintKind::kUnique || constraint.kind == ConstraintKind::kKey) &&
-      constraint.backing_index == kNoToken) {
+  return s.add_constraint(std::move(constraint));
+}
+
+Status GraphMutations::State::add_constraint(ConstraintDefinition constraint) {
+  if (is_minimum(constraint))
+    for (const IndexDefinition& index : writer.catalog().indexes())
+      GRAFT_TRY(check_expiry_unblocked(constraint, index));
+  const Mark mark = here();
+  const bool shares_proof = awaits_shared_proof(constraint);  // then the caller waits for one task of all rules
+  constraint.validating = constraint.validating || has_large_scope(constraint);
+  if (needs_index(constraint.kind) && constraint.backing_index == kNoToken) {
     IndexDefinition index;
     index.name = constraint.name;
     index.entity = constraint.entity;
     index.labels_or_types = {constraint.label_or_type};
     index.keys = constraint.keys;
     index.unique = true;
-    index.id = constraint.backing_index = s.ids.index();
-    if (constraint.validating) {
-      index.state = IndexState::kPopulating;
-      s.counters.unfinished.push_back({SchemaTask::Kind::kBuildIndex, index.id, constraint.name});
-    }
-    if (Status made = s.apply_create_index(std::move(index)); !made.ok()) {
-      s.back_to(mark);
+    index.id = constraint.backing_index = ids.index();
+    if (constraint.validating) index.state = IndexState::kPopulating;
+    if (constraint.validating && !shares_proof)
+      counters.unfinished.push_back({SchemaTask::Kind::kBuildIndex, index.id, constraint.name});
+    if (Status made = apply_create_index(std::move(index), shares_proof); !made.ok()) {
+      back_to(mark);
       if (made.error().code == ErrorCode::kConstraintViolation)
-        return creation_failed(s.writer.catalog(), constraint, made.error().message);
+        return creation_failed(writer.catalog(), constraint, made.error().message);
       return made;
     }
-    --s.counters.indexes_added;
+    --counters.indexes_added;
   }
-  if (constraint.kind == ConstraintKind::kUnique) constraint.validating = false;
-  if (constraint.validating)
-    s.counters.unfinished.push_back({SchemaTask::Kind::kCheckConstraint, kNoToken, constraint.name});
-  Status status = s.apply_create_constraint(std::move(constraint));
-  if (!status.ok()) s.back_to(mark);
+  if (constraint.kind == ConstraintKind::kUnique && !shares_proof) constraint.validating = false;
+  if (constraint.validating && !shares_proof)
+    counters.unfinished.push_back({SchemaTask::Kind::kCheckConstraint, kNoToken, constraint.name});
+  Status status = apply_create_constraint(std::move(constraint));
+  if (!status.ok()) back_to(mark);
   return status;
+}
+
+Status GraphMutations::State::remove_constraint(std::string name) {
+  const ConstraintDefinition* found = writer.catalog().constraint(name);
+  const IndexId index = found != nullptr ? found->backing_index : kNoToken;
+  GRAFT_TRY(apply_drop_constraint(std::move(name)));
+  if (index == kNoToken) return {};
+  GRAFT_TRY(apply_drop_index(index));
+  --counters.indexes_removed;
+  return {};
 }
 
 Status GraphMutations::join_build(const ConstraintDefinition& constraint, const Status& answer) {
   State& s = *state_;
-  const auto is_own = [&](const SchemaTask& task) { return task.constraint == constraint.name && !task.joined; };
+  const auto is_own = [&](const SchemaTask& task) {
+    return task.constraint == task_name_of(constraint) && !task.joined;
+  };
   if (is_proven(s.writer.catalog(), constraint) || std::ranges::any_of(s.counters.unfinished, is_own)) return answer;
   for (SchemaTask& task : schema_tasks(s.writer.catalog())) {
-    if (task.constraint != constraint.name) continue;
+    if (task.constraint != task_name_of(constraint)) continue;
     task.joined = answer.ok() ? SchemaTask::Joined()
                               : SchemaTask::Joined{answer.error().code, answer.error().message, answer.error().detail};
     s.counters.unfinished.push_back(std::move(task));
@@ -400,12 +433,8 @@ Status GraphMutations::drop_constraint(std::string_view name) {
     return Error{ErrorCode::kConstraintViolation, "`" + schema->primary + "` is the primary key of `" +
                                                       catalog.label_name(found->label_or_type) +
                                                       "`: its index goes only with the label (db.deleteLabel)"};
-  IndexId index = found->backing_index;
-  GRAFT_TRY(state_->apply_drop_constraint(std::string(name)));
-  if (index == kNoToken) return {};
-  GRAFT_TRY(state_->apply_drop_index(index));
-  --state_->counters.indexes_removed;
-  return {};
+  GRAFT_TRY(state_->check_may_drop_alone(*found));
+  return state_->remove_constraint(std::string(name));
 }
 
 Status GraphMutations::create_label_schema(LabelSchema schema) {

@@ -33,6 +33,8 @@
 #include "graph/write/indexing/index_builder.h"
 #include "graph/write/indexing/uniqueness_check.h"
 #include "graph/write/privileges/privilege_check.h"
+#include "graph/write/rules/rule_checker.h"
+#include "graph/write/rules/rule_guard.h"
 #include "graph/write/staged_changes.h"
 #include "graph/write/transaction.h"
 #include "graph/write/undo_log.h"
@@ -56,16 +58,13 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   }
 
   struct Mark {
-    size_t undo, changes, pending;
+    size_t undo, changes, pending, checked_notes;
     WriteCounters counters;
   };
-  struct Pending {  // to be examined by check_constraints
-    uint64_t id : 62;
-    bool relationship : 1, deleted : 1;
-  };
+  using Note = RuleChecker::Note;
 
   bool is_checked() const { return mode == WriteMode::kChecked; }
-  Mark here() const { return {undo.end(), change_bytes(), pending.end(), counters}; }
+  Mark here() const { return {undo.end(), change_bytes(), pending.end(), checked_notes, counters}; }
   void back_to(const Mark& mark);
   void undo_one(const UndoRecord& record);
   void remember(const UndoRecord& record, const Value& old_value = {}) {
@@ -86,7 +85,10 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
       charge_or_spill();
   }
   size_t change_bytes() const { return changes.size() + (huge == nullptr ? 0 : huge->change_bytes); }
-  void add_pending(Pending entry) { pending.append({reinterpret_cast<const char*>(&entry), sizeof(entry)}); }
+  void add_note(const Note& note) { pending.append({reinterpret_cast<const char*>(&note), sizeof(note)}); }
+  void note_for_rules(const Note& note) {
+    if (is_checked() && writer.catalog().lookup().checks_at_commit(note.entity)) add_note(note);
+  }
   ReadSet* reads() const { return read_set.get(); }
   const GraphView& seen() const { return restricted ? *restricted : view; }
 
@@ -135,24 +137,36 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status check_value(EntityKind kind, uint64_t id, PropertyKeyId key, Value* value);
   Status check_unique(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value);
   Status check_new_label(NodeId id, LabelId label);
-  Status check_ends(TypeId type, NodeId start, NodeId end);
-  Status check_present(EntityKind kind, uint64_t id);
-  Status check_pending();
-  void touch(EntityKind kind, uint64_t id);
+  void note_property(EntityKind kind, uint64_t id, PropertyKeyId key, bool is_removed);
+  Status check_notes(ChunkedBytes::Position from, RuleChecker::Scope scope);
+  Status check_pending(RuleChecker::Scope scope = RuleChecker::Scope::kAll);
   Error still_connected(NodeId id) const;
 
   // Schema (transaction_schema.cc).
   void remember_catalog();
-  Status apply_create_index(IndexDefinition definition);
+  // has_twin: a unique index may have the target of another unique index, which it is going to replace.
+  Status apply_create_index(IndexDefinition definition, bool has_twin = false);
   Status apply_drop_index(IndexId index);
   Status apply_create_constraint(ConstraintDefinition constraint);
   Status apply_drop_constraint(std::string name);
+  Status add_constraint(ConstraintDefinition constraint);  // with its index and its tasks
+  Status remove_constraint(std::string name);              // with its index
   Status apply_create_schema(LabelSchema schema);
   void apply_drop_schema(EntityKind entity, uint32_t label_or_type);
   Status check_schema(const LabelSchema& schema, bool is_new) const;
   Status apply_alter_schema(LabelSchema schema);
   Status check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
                       const std::vector<PropertyKeyId>& keys) const;
+
+  // Rules that share a verdict (transaction_proofs.cc).
+  Status check_expiry_unblocked(const ConstraintDefinition& rule, const IndexDefinition& index) const;
+  bool has_large_scope(const ConstraintDefinition& rule) const;
+  Status begin_shared_proof(const std::vector<std::string>& dropped, std::vector<ConstraintDefinition> added);
+  Status drop_replaced_rules(const std::string& proof);
+  void accept_shared_proof(const std::string& proof);
+  Status reject_shared_proof(const std::string& proof);
+  Status check_may_drop_alone(const ConstraintDefinition& rule) const;
+  Status check_proof_stands_alone(const std::string& proof) const;
 
   // Building indexes and validating existing data (transaction_build.cc).
   // Counts the full-text work of a change before it is made. key: kNoToken for all properties.
@@ -161,8 +175,6 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Status rebuild_if_outdated(IndexId index);
   Status begin_rebuild(IndexId index, IndexId successor, const AnalysisVersion& version);
   Result<bool> build_slice(IndexId index, uint64_t max_entities, std::string* failure);
-  Status check_entity(const ConstraintDefinition& constraint, uint64_t id);
-  Status check_entity(const LabelSchema& schema, uint64_t id);
   Result<uint64_t> check_range(const SchemaTask& task, uint64_t from, uint64_t max_entities);
   Status finish_check(const SchemaTask& task);
 
@@ -255,7 +267,9 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::vector<Mark> marks;
   // The large maps that have been stored since the last savepoint, and whether `changes` lacks their present value.
   absl::btree_map<std::tuple<EntityKind, uint64_t, PropertyKeyId>, bool> stored_maps;
-  ChunkedBytes pending;             // of Pending
+  ChunkedBytes pending;  // of Note
+  // The notes before this position have passed. They stay, since a rollback may lead to a state that was not checked.
+  ChunkedBytes::Position checked_notes = 0;
   std::shared_ptr<GivenIds> given;  // only with a read set
   std::shared_ptr<const GivenIds> repeated;
   IdRuns::Position next_node, next_relationship;  // in `repeated`
@@ -266,6 +280,8 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   PrivilegeCheck privileges{writer};
   HistoryCapture history{writer, undo};
   UniquenessCheck uniqueness{writer, restricted};
+  RuleChecker rules{writer, read_set, restricted, max_cost, memory};
+  RuleGuard rule_guard{writer, restricted};
   IndexBuilder index_builder{writer, undo, terms, mode, uniqueness};
   std::string value_bytes;  // these only keep their buffers from one use to the next
   IndexKey checked_key;

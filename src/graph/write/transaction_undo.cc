@@ -13,6 +13,7 @@ void GraphMutations::State::back_to(const Mark& mark) {
   truncate_changes(mark.changes);
   while (!additions.empty() && additions.back().offset >= mark.changes) additions.pop_back();
   if (pending.end() > mark.pending) pending.truncate(mark.pending);
+  checked_notes = std::min(checked_notes, mark.checked_notes);
   counters = mark.counters;
 }
 

@@ -11,6 +11,13 @@ Result<LaneJob::Next> RunJob::run(graph::GraphTransaction& transaction, const Ch
   if (outcome == ClientWrite::Outcome::kDone && hook != nullptr && transaction.awaits_triggers()) {
     GRAFT_TRY_ASSIGN(outcome, hook->before_commit(transaction, ClientWrite::Budget::kLane, author, {}));
   }
+  if (outcome == ClientWrite::Outcome::kDone && transaction.awaits_costly_checks()) {
+    transaction.limit_cost(kLaneCost);
+    const Status checked = transaction.check_constraints();
+    transaction.limit_cost(std::nullopt);
+    if (!checked.ok() && checked.error().code == ErrorCode::kTimeout) outcome = ClientWrite::Outcome::kOverBudget;
+    else GRAFT_TRY(checked);
+  }
   if (outcome == ClientWrite::Outcome::kDone && transaction.change_bytes() <= max_bytes_) return Next::kFinish;
   hand_on_();
   return Next::kHandedOn;

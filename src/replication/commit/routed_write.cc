@@ -386,7 +386,7 @@ void ClientWork::commit(std::unique_ptr<ForkTransaction> fork, std::shared_ptr<C
   if (again != nullptr) again = std::make_shared<Repetition>(std::move(again), *fork);
   auto write =
       std::make_shared<RoutedWrite>(*this, fork->database(), fork->undrops(), std::move(again), std::move(done));
-  if (fork->is_small()) return write->commit(std::move(fork));
+  if (fork->is_small() && !fork->graph().awaits_costly_checks()) return write->commit(std::move(fork));
   worker_.post([write, fork = std::move(fork)]() mutable { write->commit(std::move(fork)); });
 }
 

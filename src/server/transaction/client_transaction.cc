@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error_detail.h"
+#include "replication/commit/write_limits.h"
 #include "server/statement/refusals.h"
 #include "server/transaction/transaction_step.h"
 
@@ -294,7 +295,12 @@ void ClientTransaction::commit(std::function<void(Result<replication::Position>)
   const env::Duration begun = services_.clock.monotonic();
   if (!results_.empty() || !graph_->writer->is_small() || !services_.io_backoff->may_run(begun))
     return flow_.on_worker(nullptr, std::move(check), std::move(checked));
-  const Status status = with_memory_errors(check);
+  graph::GraphTransaction& transaction = graph_->writer->graph();
+  transaction.limit_cost(replication::kSmallWriteCost);
+  Status status = with_memory_errors(check);
+  transaction.limit_cost(std::nullopt);
+  // The commit repeats a check that was too long for this thread, and does so on a worker.
+  if (!status.ok() && status.error().code == ErrorCode::kTimeout && transaction.awaits_costly_checks()) status = {};
   services_.io_backoff->ran(begun, services_.clock.monotonic());
   checked(status);
 }

@@ -11,6 +11,7 @@
 #include <set>
 #include <span>
 
+#include "graph/catalog/shape_rules.h"
 #include "tables/answer_parts.h"
 #include "tools/formats/cypher_text.h"
 
@@ -45,6 +46,11 @@ class ShownRule {
   std::string type() const { return text("type") == "BTREE" ? "RANGE" : text("type"); }
   std::string subject() const { return pattern() + listed(keys()); }
   bool belongs_to_constraint() const { return !text("owningConstraint").empty() || text("uniqueness") == "UNIQUE"; }
+  // A part of an element type has the column, but no statement.
+  bool is_dependent() const {
+    const graph::Value* statement = row_.find("createStatement");
+    return statement != nullptr && statement->is_null();
+  }
   bool is_unique() const { return type().ends_with("UNIQUENESS") || type().ends_with("_KEY"); }
 
   SchemaRule constraint() const {
@@ -142,8 +148,19 @@ Result<std::vector<SchemaRule>> read_schema_rules(const AskNamedRows& ask, const
     rules.push_back(std::move(rule));
   };
   GRAFT_TRY_ASSIGN(const graph::List constraints, ask("SHOW CONSTRAINTS YIELD *"));
-  for (const graph::Value& row : constraints)
-    if (const ShownRule shown(row); !implied.contains(shown.text("name"))) add(shown, shown.constraint());
+  bool has_element_types = false;
+  for (const graph::Value& row : constraints) {
+    const ShownRule shown(row);
+    if (shown.is_dependent()) has_element_types = true;
+    else if (!implied.contains(shown.text("name"))) add(shown, shown.constraint());
+  }
+  if (has_element_types) {
+    GRAFT_TRY_ASSIGN(const graph::List shown, ask("CYPHER 25 SHOW CURRENT GRAPH TYPE"));
+    for (const graph::Value& row : shown) {
+      const std::string statement = graph::add_elements_statement(ShownRule(row).text("specification"));
+      rules.push_back({.title = "the graph type", .definition = statement, .statement = statement});
+    }
+  }
   GRAFT_TRY_ASSIGN(const graph::List indexes, ask("SHOW INDEXES YIELD *"));
   for (const graph::Value& row : indexes) {
     const ShownRule shown(row);

@@ -71,7 +71,15 @@ Status Importer::run_steps(ImportPlan& plan) {
   const bool needs_schema =
       std::ranges::count(plan.sources, ImportSource::Header::kConfigured, &ImportSource::header_kind) != 0;
   if (!sink_.online() || needs_schema) GRAFT_TRY(create_schema(std::exchange(plan.schema, {})));
-  return plan.graph != nullptr ? load_graph(plan) : load_sources(plan);
+  // Nodes are stored before their relationships, which a minimum would refuse. A late rule on cycles saves searches.
+  const auto is_early = [](const std::string& statement) {
+    return !statement.contains(" REQUIRE COUNT {") && !statement.contains(" REQUIRE acyclic(");
+  };
+  const auto late = std::ranges::stable_partition(plan.schema, is_early);
+  const std::vector<std::string> late_rules(late.begin(), late.end());
+  plan.schema.erase(late.begin(), late.end());
+  GRAFT_TRY(plan.graph != nullptr ? load_graph(plan) : load_sources(plan));
+  return create_schema(late_rules);
 }
 
 Status Importer::create_schema(const std::vector<std::string>& statements) {

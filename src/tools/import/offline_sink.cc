@@ -105,7 +105,8 @@ class OfflineSink final : public DirectorySink {
   Status build() override {
     if (std::exchange(built_, true)) return {};
     GRAFT_TRY(with_progress("linking", &BulkLoader::link));
-    return with_progress("indexing", &BulkLoader::build_indexes);
+    GRAFT_TRY(with_progress("indexing", &BulkLoader::build_indexes));
+    return exported_catalog_ == nullptr ? prove_constraints() : Status();  // an export is compared with its sums
   }
   replication::SeedWriter& seed() override { return *seed_; }
 
@@ -125,6 +126,18 @@ class OfflineSink final : public DirectorySink {
 
  private:
   graph::GraphView view() const { return graph::GraphView(seed_->store().applied()); }
+
+  // The bulk loader checks only uniqueness.
+  Status prove_constraints() {
+    const graph::GraphView loaded = view();
+    graph::IdAllocator ids(loaded);
+    graph::GraphTransaction probe(seed_->fork(), ids, nullptr);
+    for (const graph::ConstraintDefinition& rule : loaded.catalog().constraints()) {
+      const graph::SchemaTask task{.kind = graph::SchemaTask::Kind::kCheckConstraint, .constraint = rule.name};
+      GRAFT_TRY(probe.check_existing(task, 0, graph::kNoId));
+    }
+    return {};
+  }
 
   // Without the option, the application could read the imported values but not change them.
   Status allow_nested_values() {

@@ -1,4 +1,5 @@
 #include "base/checksum.h"
+#include "graph/catalog/shape_rules.h"
 #include "tables/bad_input.h"
 #include "tools/client/client.h"
 #include "tools/formats/cypher_text.h"
@@ -19,7 +20,10 @@ class OnlineSink final : public ImportSink {
     for (ErrorCode exists :
          {ErrorCode::kConstraintAlreadyExists, ErrorCode::kIndexAlreadyExists, ErrorCode::kEquivalentRuleExists})
       if (!done.ok() && done.error().code == exists) return {};
-    return done;
+    // An earlier run of the import may have added the same element types.
+    if (done.ok() || !statement.contains("ALTER CURRENT GRAPH TYPE")) return done;
+    const auto shown = client_.rows_with_retries("CYPHER 25 SHOW CURRENT GRAPH TYPE", {});
+    return shown.ok() && graph::add_elements_statement(shown->at(0)[0].as_string()) == statement ? Status() : done;
   }
 
   Result<std::shared_ptr<const graph::CatalogData>> catalog() override {

@@ -3,10 +3,12 @@
 #include <absl/container/inlined_vector.h>
 #include <absl/strings/str_join.h>
 
+#include "cypher/semantic/condition.h"
 #include "graph/read/pair_unique.h"
 #include "graph/value/cypher_text.h"
 #include "graph/value/nested_value.h"
-#include "graph/write/entity_rules.h"
+#include "graph/write/rules/condition.h"
+#include "graph/write/rules/entity_rules.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
 #include "tools/export/nesting_option.h"
@@ -61,9 +63,12 @@ void RowCheck::enforce(std::shared_ptr<const graph::CatalogData> catalog) {
     for (const graph::PropertyKeyId key : index.keys) properties.push_back(catalog_->property_key_name(key));
     rules_of(index.entity, index.labels_or_types.front()).unique[properties].is_per_pair = !index.unique;
   }
-  for (const graph::ConstraintDefinition& constraint : catalog_->constraints())
+  for (const graph::ConstraintDefinition& constraint : catalog_->constraints()) {
     if (constraint.kind != graph::ConstraintKind::kUnique)
       rules_of(constraint.entity, constraint.label_or_type).restricts_properties = true;
+    needs_labels_ |= graph::requires_label(constraint.kind) && constraint.entity == EntityKind::kRelationship;
+  }
+  cypher::enable_conditions();
   for (const graph::LabelSchema& schema : catalog_->schemas()) {
     Rules& rules = rules_of(schema.entity, schema.label_or_type);
     rules.restricts_properties = true;
@@ -131,8 +136,43 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
       if (stays || !batch.property(row, name).is_null()) return {};
       return bad_input("the schema of {} requires the property '{}'", names[i], name);
     }));
+    for (const graph::ConstraintDefinition* rule : catalog_->lookup().constraints_on(entity, tokens[i]))
+      GRAFT_TRY(check_shape(*rule, tokens, batch, row));
   }
   return {};
+}
+
+// The rules that one new entity decides. The server checks all others when their batch arrives.
+Status RowCheck::check_shape(const graph::ConstraintDefinition& rule, std::span<const uint32_t> tokens,
+                             const ImportBatch& batch, const ImportBatch::Row& row) const {
+  using enum graph::ConstraintKind;
+  if (row.stored != graph::kNoId) return {};
+  if (graph::is_minimum(rule))
+    return bad_input(
+        "the constraint {} requires relationships, but an import stores the nodes first. Drop the "
+        "constraint, and create it again after the import",
+        rule.name);
+  if (graph::requires_label(rule.kind)) {
+    const std::string& label = catalog_->label_name(rule.shape.tokens[0]);
+    if (rule.kind == kImpliedLabel && !std::ranges::contains(tokens, rule.shape.tokens[0]))
+      return bad_input("the graph type requires the label {} too", label);
+    if (rule.kind != kImpliedLabel && !has_label(rule.kind == kSourceLabel ? row.start : row.end, label))
+      return bad_input("the graph type requires the label {} of the {} node", label,
+                       rule.kind == kSourceLabel ? "start" : "end");
+  }
+  for (size_t at = row.first_value; rule.kind == kClosed && at < row.first_value + row.value_count; ++at) {
+    const std::string& name = (*batch.keys)[batch.value_keys[at]];
+    if (!batch.values[at].is_null() &&
+        !graph::is_declared(rule, tokens, catalog_->property_key(name).value_or(graph::kNoToken)))
+      return bad_input("the graph type does not declare the property '{}'", name);
+  }
+  if (rule.kind != kCondition) return {};
+  graph::List values;
+  for (const graph::PropertyKeyId key : rule.keys)
+    values.push_back(batch.property(row, catalog_->property_key_name(key)));
+  if (graph::test_condition(rule.shape, values).holds) return {};
+  return bad_input("the constraint {} requires {}, but the row has {}", rule.name, rule.shape.condition,
+                   excerpt(text_of_unique_key(values)));
 }
 
 Status RowCheck::check_row(EntityKind entity, const ImportBatch& batch, const ImportBatch::Row& row) {

@@ -5,7 +5,8 @@
 namespace graft::tools {
 
 // Stands in for a running database while an import checks its rows. It stores nothing, numbers the nodes provisionally,
-// and rejects the rows that the database would refuse, by the rules of graph/write/entity_rules.h. For one thread.
+// and rejects the rows that the database would refuse, by the rules of graph/write/rules/entity_rules.h. For one
+// thread.
 class RowCheck {
  public:
   static constexpr graph::NodeId kFirstProvisionalNode = graph::kNoId / 2;
@@ -38,6 +39,8 @@ class RowCheck {
   Result<bool> has_stored_entities(const Owner& owner, Rules* rules);
   Status check_unique(const Owner& owner, Rules* rules, const ImportBatch& batch, const ImportBatch::Row& row);
   Status check_properties(graph::EntityKind entity, const ImportBatch& batch, const ImportBatch::Row& row) const;
+  Status check_shape(const graph::ConstraintDefinition& rule, std::span<const uint32_t> tokens,
+                     const ImportBatch& batch, const ImportBatch::Row& row) const;
   const std::vector<std::string>* shared_labels(const std::vector<std::string>& labels);
   bool has_label(graph::NodeId node, const std::string& label) const;
   Status read_labels_of_ends(const ImportBatch& batch);

@@ -1,14 +1,17 @@
 // CREATE and DROP of indexes and constraints. They return no rows. Errors have Neo4j's codes and texts.
 
 #include <algorithm>
+#include <set>
 
 #include "base/error_detail.h"
+#include "cypher/executor/commands/graph_type.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/schema_text.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/search/search_options.h"
 #include "graph/write/maintenance/expiry.h"
 
@@ -39,9 +42,7 @@ bool same_schema(const IndexDefinition& a, const IndexDefinition& b) {
 }
 
 bool is_search(IndexKind kind) { return kind == IndexKind::kFulltext || kind == IndexKind::kVector; }
-bool has_index(const ConstraintDefinition& c) {
-  return c.kind == ConstraintKind::kUnique || c.kind == ConstraintKind::kKey;
-}
+bool has_index(const ConstraintDefinition& c) { return graph::needs_index(c.kind); }
 
 bool is_expiry_option(std::string_view key) { return to_lower(key) == to_lower(graph::kExpireAfterOption); }
 
@@ -81,6 +82,10 @@ class SchemaCommand final : public Operator {
       case CommandKind::kDropIndex: drop_index(static_cast<const DropIndexCommand&>(command_)); break;
       case CommandKind::kCreateConstraint:
         create_constraint(static_cast<const CreateConstraintCommand&>(command_));
+        break;
+      case CommandKind::kGraphType:
+        alter_graph_type(context(), static_cast<const GraphTypeCommand&>(command_),
+                         [&](const CreateConstraintCommand& constraint) { return definition_of(constraint); });
         break;
       default: drop_constraint(static_cast<const DropConstraintCommand&>(command_)); break;
     }
@@ -229,7 +234,7 @@ class SchemaCommand final : public Operator {
     unwrap(context().writer().drop_index(name));
   }
 
-  void create_constraint(const CreateConstraintCommand& command) {
+  ConstraintDefinition definition_of(const CreateConstraintCommand& command) {
     ConstraintDefinition definition;
     definition.name = name_of(command.name, command.name_parameter);
     definition.kind = command.constraint_kind;
@@ -237,25 +242,37 @@ class SchemaCommand final : public Operator {
     definition.label_or_type = token(command.entity, command.label_or_type);
     definition.keys = keys_of(command.keys, command.entity, {definition.label_or_type}, true);
     if (command.type != nullptr) definition.property_type = to_text(*command.type);
-    static constexpr std::string_view kKinds[] = {"uniqueness", "key", "property existence", "property type"};
-    std::string what = std::string(definition.entity == EntityKind::kNode ? "node " : "relationship ") +
-                       std::string(kKinds[static_cast<size_t>(definition.kind)]) + " constraint";
+    definition.shape = command.shape;
+    std::set<graph::TypeId> types;
+    for (const std::string& type : command.tokens) types.insert(token(EntityKind::kRelationship, type));
+    definition.shape.tokens.assign(types.begin(), types.end());
+    if (definition.kind == ConstraintKind::kAcyclic) definition.label_or_type = *types.begin();
+    static constexpr std::string_view kKinds[] = {"uniqueness ", "key ", "property existence ", "property type "};
+    std::string what = definition.entity == EntityKind::kNode ? "node " : "relationship ";
+    if (!graph::is_shape_rule(definition.kind)) what += kKinds[static_cast<size_t>(definition.kind)];
+    what += "constraint";
     if (command.options != nullptr && !has_index(definition)) {
       throw_error(ErrorCode::kSyntax,
                   "Failed to create " + what + ": `OPTIONS` can only be given where the constraint has an index.");
     }
     check_options(options_of(command.options), IndexKind::kRange, what);
+    return definition;
+  }
+
+  void create_constraint(const CreateConstraintCommand& command) {
+    ConstraintDefinition definition = definition_of(command);
     const ConstraintDefinition* same = nullptr;   // of the same kind
     const ConstraintDefinition* alike = nullptr;  // key and uniqueness constraints exclude each other
     for (const ConstraintDefinition& other : catalog().constraints()) {
       if (other.entity != definition.entity || other.label_or_type != definition.label_or_type ||
-          other.keys != definition.keys)
+          other.keys != definition.keys || other.shape != definition.shape)
         continue;
       if (other.kind == definition.kind) same = &other;
       else if (has_index(other) && has_index(definition)) alike = &other;
     }
     const ConstraintDefinition* found = same != nullptr ? same : named(catalog().constraints(), definition.name);
     if (found != nullptr && command.if_not_exists) return unwrap(context().writer().join_build(*found));
+    check_independent(catalog(), definition, element_types(catalog()));
     try {
       refuse_conflicts(definition, same, alike);
     } catch (const QueryError& refusal) {

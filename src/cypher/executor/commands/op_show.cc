@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "cypher/executor/commands/graph_type.h"
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -26,7 +27,8 @@ bool passes_filter(const ShowCommand& command, const Map& row) {
       if (f.find("REL") != std::string::npos && !relationship) return false;
       if (f.find("UNIQUE") != std::string::npos) return has("UNIQUENESS");
       if (f.find("KEY") != std::string::npos) return has("KEY");
-      if (f.find("EXIST") != std::string::npos) return has("EXISTENCE");
+      if (f.find("EXIST") != std::string::npos)
+        return has("PROPERTY_EXISTENCE") || (has("LABEL") && !f.contains("PROPERTY"));
       if (f.find("TYPE") != std::string::npos) return has("TYPE");
       return true;
     }
@@ -65,6 +67,10 @@ class Show final : public Operator {
         require_shown(graph::PrivilegeAction::kShowConstraint, "constraints");
         rows_ = show_constraints(context());
         break;
+      case ShowKind::kGraphType:
+        require_shown(graph::PrivilegeAction::kShowConstraint, "constraints");
+        rows_ = {Map{{"specification", Value::string(graph_type_text(context().view().catalog()))}}};
+        return;
       case ShowKind::kProcedures: rows_ = show_procedures(context()); break;
       case ShowKind::kFunctions: rows_ = show_functions(context()); break;
       case ShowKind::kDatabases:

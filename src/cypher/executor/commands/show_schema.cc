@@ -5,6 +5,7 @@
 #include "cypher/procedures/registry.h"
 #include "cypher/procedures/schema_text.h"
 #include "cypher/search/vector_index.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/proven_rules.h"
 #include "graph/search/search_options.h"
@@ -76,9 +77,17 @@ std::string requirement(const ConstraintDefinition& c) {
     case ConstraintKind::kUnique: return " IS UNIQUE";
     case ConstraintKind::kKey: return c.entity == EntityKind::kNode ? " IS NODE KEY" : " IS RELATIONSHIP KEY";
     case ConstraintKind::kExists: return " IS NOT NULL";
-    case ConstraintKind::kPropertyType: return " IS :: " + c.property_type;
+    default: return " IS :: " + c.property_type;
   }
-  return "";
+}
+
+// Null for a part of an element type, which no CREATE CONSTRAINT makes.
+Value create_constraint_text(const graph::Catalog& catalog, const ConstraintDefinition& c) {
+  if (c.dependent) return {};
+  const std::string head = "CREATE CONSTRAINT " + graph::quoted_name(c.name) + " ";
+  if (graph::is_shape_rule(c.kind)) return row_text(head + graph::requirement_text(catalog, c));
+  return row_text(head + "FOR " + pattern(c.entity, token_name(catalog, c.entity, c.label_or_type)) + " REQUIRE " +
+                  properties_text(catalog, c.entity, c.keys) + requirement(c));
 }
 
 // The statement that would create it again.
@@ -198,23 +207,26 @@ std::vector<Map> show_constraints(QueryContext& context) {
     for (const IndexDefinition& index : catalog.indexes()) {
       if (index.id == c.backing_index) index_name = row_text(index.name);
     }
-    const std::string& label = token_name(catalog, c.entity, c.label_or_type);
+    const auto tokens = c.kind == ConstraintKind::kAcyclic ? c.shape.tokens : std::vector{c.label_or_type};
+    const bool declares_property = c.kind == ConstraintKind::kExists || c.kind == ConstraintKind::kPropertyType;
     rows.push_back({
         {"id", Value::integer(constraint_number(catalog, c))},
         {"name", row_text(c.name)},
         {"type", row_text(shown_type(c, context.options().language))},
         {"entityType", row_text(entity_name(c.entity))},
-        {"labelsOrTypes", Value::list({row_text(label)})},
-        {"properties", Value::list(key_names(catalog, c.keys))},
+        {"labelsOrTypes", Value::list(token_names(catalog, c.entity, tokens))},
+        {"properties", c.keys.empty() ? Value() : Value::list(key_names(catalog, c.keys))},
+        {"enforcedLabel", graph::requires_label(c.kind) ? row_text(catalog.label_name(c.shape.tokens[0])) : Value()},
+        {"classification", row_text(c.dependent         ? "dependent"
+                                    : declares_property ? "independent"
+                                                        : "undesignated")},
         {"ownedIndex", index_name},
         {"propertyType", c.property_type.empty() ? Value() : row_text(c.property_type)},
         {"options", index_name.is_null()
                         ? Value()
                         : Value::map({{"indexConfig", Value::map({})},
                                       {"indexProvider", row_text(index_provider_name(IndexKind::kRange))}})},
-        {"createStatement",
-         row_text("CREATE CONSTRAINT " + graph::quoted_name(c.name) + " FOR " + pattern(c.entity, label) + " REQUIRE " +
-                  properties_text(catalog, c.entity, c.keys) + requirement(c))},
+        {"createStatement", create_constraint_text(catalog, c)},
     });
   }
   sort_by_name(&rows);

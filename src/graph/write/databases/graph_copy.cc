@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "graph/catalog/catalog_data.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/history/event.h"
 #include "graph/read/block_sequence.h"
 #include "graph/read/lost_pin.h"
@@ -59,7 +60,13 @@ Result<uint64_t> copy_receipts(const GraphView& source, std::optional<Receipt>* 
 Result<uint64_t> copy_finished_schemas(const CatalogData& source, GraphTransaction& target) {
   for (const LabelSchema& schema : source.schemas())
     if (!schema.validating) GRAFT_TRY(copy_schema(source, schema, target));
+  GRAFT_TRY(copy_shape_rules(source, target));
   return kNoId;
+}
+
+bool has_rules_for_the_end(const CatalogData& source) {
+  return !source.schemas().empty() ||
+         std::ranges::any_of(source.constraints(), is_shape_rule, &ConstraintDefinition::kind);
 }
 
 Result<uint64_t> copy_unfinished_schemas(const CatalogData& source, CopyPosition* at, GraphTransaction& target) {
@@ -102,7 +109,7 @@ Result<CopyPosition> copy_step(const GraphView& source, CopyPosition from, Graph
     if (from.next != kNoId) break;
     from = {static_cast<CopyPosition::Phase>(static_cast<uint8_t>(from.phase) + 1), 0};
     // Copy the schemas in a separate commit, because a commit validates its new entities against its final schemas.
-    if (from.phase == CopyPosition::Phase::kSchemas && !source.catalog_data().schemas().empty()) break;
+    if (from.phase == CopyPosition::Phase::kSchemas && has_rules_for_the_end(source.catalog_data())) break;
   }
   if (from.phase == CopyPosition::Phase::kDone) target.reserve_ids();
   if (storage::is_damaged(source.version())) return lost_pin(source);

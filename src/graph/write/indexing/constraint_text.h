@@ -7,7 +7,7 @@
 namespace graft::graph {
 
 // The key constraint that enforces a schema's primary field.
-inline std::string primary_constraint(const CatalogData& catalog, LabelId label) {
+inline std::string primary_constraint(const Catalog& catalog, LabelId label) {
   return "primary_key_" + catalog.label_name(label);
 }
 

@@ -5,12 +5,14 @@
 
 #include <absl/algorithm/container.h>
 
+#include <algorithm>
 #include <span>
 
 #include "base/error_detail.h"
 #include "graph/catalog/catalog_data.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/catalog/schema_lookup.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/pages/btree.h"
 
 namespace graft::graph {
@@ -37,8 +39,8 @@ inline Status check_property_rules(const CatalogData& catalog, EntityKind kind, 
       if (c->kind != ConstraintKind::kPropertyType || !absl::c_linear_search(c->keys, key)) continue;
       if (!conforms(c->property_type, *value))
         return Error{ErrorCode::kConstraintViolation,
-                     "Property `" + name + "` must be " + c->property_type + " (constraint `" + c->name + "`), not " +
-                         to_text(*value),
+                     "Property `" + name + "` must be " + c->property_type + " (constraint `" + shown_name(*c) +
+                         "`), not " + to_text(*value),
                      ErrorDetail::kPropertyType};
     }
   }
@@ -74,6 +76,18 @@ Status check_required_keys(const CatalogData& catalog, EntityKind kind, uint32_t
     for (const SchemaField& field : schema->fields)
       if (!field.optional) GRAFT_TRY(check(catalog.property_key(field.name).value_or(kNoToken)));
   return {};
+}
+
+// Whether a kClosed rule lets an entity with these labels, or this type, have the property.
+inline bool is_declared(const ConstraintDefinition& closed, std::span<const uint32_t> tokens, PropertyKeyId key) {
+  return std::ranges::contains(closed.keys, key) || std::ranges::any_of(tokens, [&](uint32_t label) {
+           return std::ranges::binary_search(closed.shape.shared_keys, std::pair(label, key));
+         });
+}
+
+// Whether a kClosed rule allows further properties to a node that also has this label.
+inline bool shares_keys(const ConstraintDefinition& rule, LabelId label) {
+  return std::ranges::binary_search(rule.shape.shared_keys, label, {}, &std::pair<LabelId, PropertyKeyId>::first);
 }
 
 }  // namespace graft::graph
