@@ -48,10 +48,18 @@ fn pattern(item: &Value) -> String {
 
 fn index_or_constraint(item: &Value) -> String {
     let names = |key| item.items_at(key).iter().filter_map(Value::as_text).map(identifier).collect::<Vec<_>>();
-    let target = format!(":{} {{{}}}", names("labelsOrTypes").join("|"), names("properties").join(", "));
+    let keys = names("properties").join(", ");
+    let keys = if keys.is_empty() && item.text_at("kind") == "constraint" { keys } else { format!(" {{{keys}}}") };
+    let target = format!(":{}{keys}", names("labelsOrTypes").join("|"));
     let target = if item.text_at("entityType") == "NODE" { format!("({target})") } else { format!("[{target}]") };
     let definition = format!("{} on {target}", item.text_at("type"));
-    match item.text_at(if item.text_at("kind") == "index" { "state" } else { "propertyType" }) {
+    let more = match item.text_at("type").rsplit('_').next() {
+        _ if item.text_at("kind") == "index" => item.text_at("state"),
+        Some("CONDITION" | "DEGREE") => item.text_at("createStatement").rsplit(" REQUIRE ").next().unwrap_or(""),
+        Some("TYPE") => item.text_at("propertyType"),
+        _ => item.text_at("enforcedLabel"),
+    };
+    match more {
         "" | "ONLINE" => definition,
         more => format!("{definition}, {more}"),
     }

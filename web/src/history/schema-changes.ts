@@ -7,7 +7,7 @@ import type { Commit } from './source';
 // To read the past, the server undoes all later commits in memory. This timeout limits the cost of a mere caption.
 const timeout = 3000; // ms
 
-type Definitions = Map<string, string>; // maps the CREATE statement of an index or constraint to a description
+type Definitions = Map<string, string>; // descriptions by CREATE statement, or by name in an element type
 
 const describe = (noun: string, { name, type, entityType, labelsOrTypes, properties }: Parameters): string => {
   const kind = String(type)
@@ -15,7 +15,7 @@ const describe = (noun: string, { name, type, entityType, labelsOrTypes, propert
     .replaceAll('_', ' ')
     .toLowerCase();
   const on = Array.isArray(labelsOrTypes)
-    ? `${labelsOrTypes.join('|')}(${(properties as string[]).join(', ')})`
+    ? `${labelsOrTypes.join('|')}(${((properties ?? []) as string[]).join(', ')})`
     : `all ${String(entityType).toLowerCase()}s`;
   return `the ${kind} ${noun} “${name}” on ${on}`;
 };
@@ -24,7 +24,7 @@ const readDefinitions = async (state: string): Promise<Definitions> => {
   const all = connections();
   const read = async (noun: string, statement: string) =>
     (await all.answer(state, statement, {}, all.home, 'READ', { timeout })).rows.map(
-      (row) => [String(row.createStatement), describe(noun, row)] as const,
+      (row) => [String(row.createStatement ?? row.name), describe(noun, row)] as const,
     );
   return new Map([
     ...(await read('constraint', 'SHOW CONSTRAINTS YIELD *')),

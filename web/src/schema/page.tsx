@@ -106,8 +106,25 @@ const kinds: Record<string, string> = {
   RELATIONSHIP_PROPERTY_EXISTENCE: 'Must exist',
   NODE_PROPERTY_TYPE: 'Type',
   RELATIONSHIP_PROPERTY_TYPE: 'Type',
+  NODE_LABEL_EXISTENCE: 'Also labelled',
+  RELATIONSHIP_SOURCE_LABEL: 'Starts at',
+  RELATIONSHIP_TARGET_LABEL: 'Ends at',
+  NODE_CLOSED: 'Closed',
+  RELATIONSHIP_CLOSED: 'Closed',
+  NODE_CONDITION: 'Condition',
+  RELATIONSHIP_CONDITION: 'Condition',
+  NODE_DEGREE: 'Count',
+  RELATIONSHIP_UNIQUE_PAIR: 'One for each pair',
+  RELATIONSHIP_ACYCLIC: 'No cycles',
 };
 const kindOf = (kind: string) => kinds[kind] ?? kind;
+
+// What a rule requires: a label, a condition or count as it was written, or something of its properties.
+const Requirement = ({ rule }: { rule: ConstraintInfo }) => {
+  if (rule.enforcedLabel) return <Label name={rule.enforcedLabel} />;
+  const written = /_(CONDITION|DEGREE)$/.test(rule.type) && rule.createStatement?.split(' REQUIRE ').pop();
+  return written ? <code>{written}</code> : <>{list(rule.properties ?? [])}</>;
+};
 
 const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string, key: string) => {
   const fits = (rule: ConstraintInfo) =>
@@ -190,7 +207,7 @@ const actions = (event: Event, rule: IndexInfo | ConstraintInfo, isIndex: boolea
     ? 'Queries that used it look at every node of the label instead.'
     : 'Writes that it forbids are allowed from then on.';
   const copy = () =>
-    navigator.clipboard?.writeText(rule.createStatement).then(
+    navigator.clipboard?.writeText(rule.createStatement ?? 'SHOW CURRENT GRAPH TYPE').then(
       () => toast('Copied'),
       () => toast('The browser does not allow copying here'),
     );
@@ -205,7 +222,9 @@ const actions = (event: Event, rule: IndexInfo | ConstraintInfo, isIndex: boolea
           ? 'You may not drop it'
           : owner
             ? `It belongs to the constraint ${owner}`
-            : undefined,
+            : rule.createStatement === null
+              ? 'It belongs to the graph type'
+              : undefined,
       run: () => openDialog('Drop', <Drop statement={statement} note={note} />, 'small'),
     },
   ]);
@@ -258,7 +277,7 @@ const Rules = ({ all }: { all: Schema }) => {
                 {rule.labelsOrTypes?.map((name) =>
                   rule.entityType === 'NODE' ? <Label key={name} name={name} /> : <code key={name}>{name}</code>,
                 )}{' '}
-                {list(rule.properties ?? [])}
+                <Requirement rule={rule} />
               </td>
               <td>{index ? <State index={index} /> : 'holds'}</td>
               <td class="right">

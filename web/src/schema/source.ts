@@ -26,9 +26,11 @@ export interface ConstraintInfo {
   entityType: string;
   labelsOrTypes: string[] | null;
   properties: string[] | null;
-  createStatement: string;
+  enforcedLabel?: string | null;
+  createStatement: string | null; // null for a part of an element type
 }
 export interface IndexInfo extends ConstraintInfo {
+  createStatement: string;
   state: string;
   populationPercent: number;
   owningConstraint: string | null;
