@@ -180,7 +180,8 @@ Status GraphTransaction::replay(std::string_view change_set, bool check, std::sp
   s.writer.note_writes_in(&s.terms);
   if (status.ok()) return status;
   Error error = status.error();
-  if (error.code == ErrorCode::kCorruption || (check && error.code == ErrorCode::kConstraintViolation)) return error;
+  const bool is_refusal = error.code == ErrorCode::kConstraintViolation || error.code == ErrorCode::kUnsupported;
+  if (error.code == ErrorCode::kCorruption || (check && is_refusal)) return error;
   if (check) return Error{ErrorCode::kConflict, "another transaction has changed the same data: " + error.message};
   return Error{ErrorCode::kCorruption, "change set does not fit the version: " + error.message};
 }

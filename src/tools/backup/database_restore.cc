@@ -6,6 +6,7 @@
 #include "cypher/procedures/restore.h"
 #include "env/ordered_tasks.h"
 #include "env/posix/thread_runner.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
@@ -29,10 +30,13 @@ Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, gr
 uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_count + view.meta().relationship_count; }
 
 // Sets up the database `copy` like the unfinished one in the cluster, however old the backup is. Both then make the
-// same indexes, and accept the same data.
-Status prepare_copy(replication::SeedWriter& scratch, graph::DatabaseNo copy) {
+// same indexes, and accept the same data. The cluster itself refuses the rules for which its format is too old.
+Status prepare_copy(replication::SeedWriter& scratch, graph::DatabaseNo source, graph::DatabaseNo copy) {
+  const graph::GraphView view(scratch.store().applied().in(source));
+  const bool has_new_rules = std::ranges::any_of(view.catalog().constraints(), graph::needs_format_of_shape_rules);
   replication::ForkWriter writer(scratch.fork());
-  replication::set_cluster_format(writer.in(0), replication::kPreviousFormat);
+  replication::set_cluster_format(writer.in(0),
+                                  has_new_rules ? graph::kFormatWithShapeRules : replication::kPreviousFormat);
   const graph::DatabaseRecord record{.name = std::string(graph::kCopyingSuffix), .number = copy, .copying = true};
   graph::put_database(writer.in(0), record);
   writer.in(0).set_system_record(graph::database_number_key(copy), record.name);
@@ -99,7 +103,7 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   GRAFT_TRY(separate_from_history(scratch, source));
   const auto view_of = [&](graph::DatabaseNo number) { return graph::GraphView(scratch.store().applied().in(number)); };
   const graph::DatabaseNo copy = graph::database_counts(view_of(0)).last_number + 1;
-  GRAFT_TRY(prepare_copy(scratch, copy));
+  GRAFT_TRY(prepare_copy(scratch, source, copy));
   graph::IdAllocator ids(view_of(copy));
   Progress progress("sending", Progress::Unit::kRows, entities_in(view_of(source)));
   env::ThreadRunner sender("sender");
