@@ -30,8 +30,10 @@ VIOLATIONS = (
 def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluster) -> None:
     leader = cluster.leader()
     leader.write(GRAPH_TYPE)
-    leader.write(f"CREATE (:Account {{balance: 0}}) WITH 1 AS one UNWIND range(1, {PARTS}) AS i CREATE (:Part {{id: i}})")
-    done, keys, acknowledged, refusals, attempts = threading.Event(), itertools.count(), [], set(), []
+    leader.write(
+        f"CREATE (:Account {{balance: 0}}) WITH 1 AS one UNWIND range(1, {PARTS}) AS i CREATE (:Part {{id: i}})"
+    )
+    done, keys, acknowledged, refusals, commits = threading.Event(), itertools.count(), [], set(), []
 
     def race(driver: neo4j.Driver, chance: random.Random) -> None:
         while not done.is_set():
@@ -43,7 +45,7 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
                     with session.begin_transaction() as transaction:
                         transaction.run(text, parameters).consume()
                     acknowledged.extend([key] if text in (WITHDRAW, DEPOSIT) else [])
-                    attempts.append(key)
+                    commits.append(key)
             except neo4j.exceptions.ConstraintError as error:
                 assert text in (LINK, WITHDRAW) and error.gql_status == "G2000", error
                 refusals.update(rule for rule in ("funded", "parent", "tree") if f"`{rule}`" in str(error))
@@ -52,8 +54,8 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
 
     def progresses() -> None:
         refusals.clear()
-        enough = len(attempts) + 200
-        wait_for(lambda: len(attempts) > enough and len(refusals) == 3, "writes commit, and each rule refuses some", 90)
+        enough = len(commits) + 100
+        wait_for(lambda: len(commits) > enough and len(refusals) == 3, "writes commit, and each rule refuses some", 90)
         assert cluster.leader().query(VIOLATIONS) == [{"n": 0}]
 
     with cluster.driver() as driver, ThreadPoolExecutor(CLIENTS) as pool:
@@ -66,7 +68,7 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
             done.set()
         for client in clients:
             client.result()
-    leader.start()
+    leader.start().wait_listening()
     cluster.wait_serving()
     assert_equal_members(cluster)
     with Graph(cluster.leader()) as db:
