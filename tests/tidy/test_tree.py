@@ -117,6 +117,7 @@ FRONT_DOORS = {
         "cypher/access/copy_warnings.h",
         "cypher/procedures/restore.h",
         "cypher/runtime/spill_space.h",
+        "cypher/semantic/condition.h",
         "cypher/typed_json.h",
     }
 }
