@@ -15,7 +15,7 @@ Status check_only_creates(std::string_view change_set) {
   for (graph::Change c; reader.next(&c);) {
     if (!graph::is_one_of<change::AddToken, change::CreateNode, change::CreateRelationship, change::CreateIndex,
                           change::CreateConstraint, change::PutSchema, change::DropIndex, change::DropConstraint,
-                          change::AddReceipt, change::PutStoredStatement>(c))
+                          change::AddReceipt, change::PutStoredStatement, change::RuleChecked>(c))
       return Error{ErrorCode::kArgument, "A restore only creates names, schema, nodes and relationships."};
   }
   return reader.status();
