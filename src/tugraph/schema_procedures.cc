@@ -8,6 +8,7 @@
 #include "cypher/procedures/warnings.h"
 #include "cypher/runtime/query_context.h"
 #include "graph/read/pair_unique.h"
+#include "graph/search/computed_keys.h"
 #include "tugraph/label_description.h"
 #include "tugraph/tugraph_procedures.h"
 
@@ -172,8 +173,8 @@ std::unique_ptr<ProcedureRows> delete_index(const ProcedureCall& call) {
     }
   }
   for (const graph::IndexDefinition& i : catalog.indexes()) {
-    if (key && i.entity == entity && i.labels_or_types == std::vector<uint32_t>{token} &&
-        i.keys == std::vector<graph::PropertyKeyId>{*key}) {
+    if (key && !graph::has_computed_keys(i.kind) && i.entity == entity &&
+        i.labels_or_types == std::vector<uint32_t>{token} && i.keys == std::vector<graph::PropertyKeyId>{*key}) {
       unwrap(tx.drop_index(std::string(i.name)));
       return nothing();
     }

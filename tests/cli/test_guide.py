@@ -103,6 +103,15 @@ def test_the_statements_for_kafka_work(guided):
     assert output_of(guided, statements_of("develop/spark-kafka.md")).count("1 constraint added") == 2
 
 
+def test_the_page_on_retrieval_gives_its_output(guided):
+    page = (ROOT / "docs/develop/retrieval.md").read_text()
+    script = "CREATE OR REPLACE DATABASE retrieval;\n:use retrieval\n" + statements_of("develop/retrieval.md")
+    tables = re.findall(r"^─+\n(.*?)^\d+ rows?", output_of(guided, script), re.MULTILINE | re.DOTALL)
+    shown = [output.splitlines() for _, output in EXAMPLE.findall(page)]
+    assert shown and [[line.strip() for line in table.splitlines()] for table in tables] == shown
+    output_of(guided, "CREATE OR REPLACE DATABASE retrieval;\n:use retrieval\n" + statements_of("develop/indexes.md"))
+
+
 def test_create_database_neo4j_leads_to_a_recipe_that_works():
     page, recipe = "migrate/from-neo4j.md", "A real database called neo4j"
     link = f"docs/{page}#{recipe.lower().replace(' ', '-')}"

@@ -32,6 +32,8 @@ const char* rule_of(graph::IndexKind kind) {
     case graph::IndexKind::kLookup: return "ON_LOOKUP_INDEX";
     case graph::IndexKind::kFulltext: return "ON_FULLTEXT_INDEX";
     case graph::IndexKind::kVector: return "ON_VECTOR_INDEX";
+    case graph::IndexKind::kInnerKey: return "ON_INNER_KEY_INDEX";
+    case graph::IndexKind::kItems: return "ON_ITEM_INDEX";
   }
   return nullptr;
 }
@@ -178,13 +180,21 @@ class Round {
 
   void try_change(const std::string& change) {
     const uint64_t catalog = database_.view().catalog().version();
+    std::map<const Read*, std::unique_ptr<Session>> before;  // on the version before the change
+    for (const Read& read : reads_)
+      if (read.depends_on_plan) before[&read] = begin(read);
+    // A cached plan can be replaced at any time. The new one then gives its answer without the change too.
+    const auto is_due_to_plan = [&](const Read& read, const std::string& answer) {
+      return read.depends_on_plan && answer_of(*before[&read], read) == answer;
+    };
     commit(change);
     const bool replans = database_.view().catalog().version() != catalog;
     std::vector<std::pair<Read, std::string>> outdated;  // with the new answers
     for (Read& read : reads_) {
       std::unique_ptr<Session> session = begin(read);
       std::string answer = answer_of(*session, read);
-      if (read.session->open() && answer != read.answer && !(replans && read.depends_on_plan)) {
+      if (read.session->open() && answer != read.answer && !(replans && read.depends_on_plan) &&
+          !is_due_to_plan(read, answer)) {
         outdated.emplace_back(Read{read.subject, read.text, read.user, false, {}, std::move(read.session), read.answer},
                               answer);
         if (read.plan) findings_.plans.note_operators(*std::exchange(read.plan, std::nullopt), false);

@@ -18,6 +18,8 @@ GRAPH = [
     "CREATE CONSTRAINT `the ``key` FOR (n:P) REQUIRE n.i IS NODE KEY",
     "CREATE CONSTRAINT typed FOR ()-[r:R]-() REQUIRE r.w IS :: INTEGER | FLOAT",
     "CREATE LOOKUP INDEX labels FOR (n) ON EACH labels(n)",
+    "CREATE INDEX days FOR (n:P) ON EACH n.days",
+    "CREATE INDEX `in FOR side` FOR ()-[r:R]-() ON (r.m.`a.b`)",
     "CREATE FULLTEXT INDEX words FOR (n:P|Q) ON EACH [n.s] OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}",
     "CYPHER 25 CREATE VECTOR INDEX near FOR (n:P|Q) ON n.v WITH [n.i] OPTIONS {indexConfig: {`vector.dimensions`: 2}}",
     """CYPHER 25 CREATE (a:P:Q {i: 0, s: 'running dogs', v: [0.1, 0.2], empty: [], blank: '', nan: 0.0 / 0.0, zero: -0.0,

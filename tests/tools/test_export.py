@@ -31,6 +31,8 @@ STATEMENTS = [
     "CREATE CONSTRAINT typed FOR (n:P) REQUIRE n.i IS :: INTEGER",
     "CREATE INDEX weight FOR ()-[r:R]-() ON (r.w)",
     "CREATE INDEX `o``dd` FOR (n:`a;``/b`) ON (n.`x:int`)",
+    "CREATE INDEX items FOR (n:V) ON EACH n.x",
+    "CREATE INDEX inside FOR ()-[r:V]-() ON (r.x.`a.b`)",
     "CREATE FULLTEXT INDEX words FOR (n:P|V) ON EACH [n.text]",
     "CREATE VECTOR INDEX near FOR (n:P) ON n.vector OPTIONS {indexConfig: {`vector.dimensions`: 2}}",
     "CREATE (h:Hub) WITH h UNWIND range(1, 1500) AS i "

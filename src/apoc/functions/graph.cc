@@ -9,6 +9,7 @@
 #include "cypher/functions/unicode.h"
 #include "cypher/procedures/entity_changes.h"
 #include "graph/read/proven_rules.h"
+#include "graph/search/computed_keys.h"
 
 namespace graft::cypher::apoc {
 namespace {
@@ -198,7 +199,7 @@ Value schema_has(QueryContext& context, Arguments args) {
   for (const graph::ConstraintDefinition& c : catalog.constraints())
     found |= constraint && fits(c, {c.label_or_type}) && graph::is_proven(catalog, c);
   for (const graph::IndexDefinition& index : catalog.indexes())
-    found |= !constraint && fits(index, index.labels_or_types);
+    found |= !constraint && !graph::has_computed_keys(index.kind) && fits(index, index.labels_or_types);
   return Value::boolean(found);
 }
 

@@ -7,6 +7,7 @@
 #include "cypher/functions/function_helpers.h"
 #include "cypher/runtime/nested_statement.h"
 #include "graph/catalog/shape_rules.h"
+#include "graph/search/computed_keys.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
@@ -82,14 +83,15 @@ class SchemaAssertion {
     return text;
   }
 
-  // The arguments cannot describe lookup indexes, vector indexes or those of several labels, so these stay.
+  // The arguments cannot describe lookup indexes, vector indexes, or those of several labels, of items or of inner
+  // keys. So these stay.
   void review_existing() {
     const graph::Catalog& catalog = context_.view().catalog();
     for (const graph::IndexDefinition& index : catalog.indexes()) {
       const bool owned =
           std::ranges::any_of(catalog.constraints(), [&](const auto& c) { return c.backing_index == index.id; });
       if (owned || index.kind == graph::IndexKind::kLookup || index.kind == graph::IndexKind::kVector ||
-          index.labels_or_types.size() != 1)
+          graph::has_computed_keys(index.kind) || index.labels_or_types.size() != 1)
         continue;
       review(existing(index.entity, index.labels_or_types[0], index.keys), false,
              "INDEX " + graph::quoted_name(index.name), &indexes_);

@@ -26,6 +26,7 @@ struct OperatorCounters {
   uint64_t path_states = 0;  // of a path search's mechanisms, also those that have given up
   // The input rows for which each mechanism has answered.
   uint64_t by_components = 0, by_best_first = 0, by_state_graph = 0;
+  uint64_t by_listing = 0, by_testing = 0;  // the same for a FilteredSearch
 
   void add_work(const OperatorCounters& more) {
     hits += more.hits;
@@ -36,6 +37,8 @@ struct OperatorCounters {
     by_components += more.by_components;
     by_best_first += more.by_best_first;
     by_state_graph += more.by_state_graph;
+    by_listing += more.by_listing;
+    by_testing += more.by_testing;
   }
 };
 
@@ -75,7 +78,12 @@ class Executor final : public SubqueryFactory {
   void limit_work(uint64_t limit, std::function<uint64_t()> review);
   void check_work() {
     if (work_ > work_limit_) work_limit_ = review_();
+    if (work_ > work_cap_) throw WorkCapReached();
   }
+  // Lets an operator interrupt a subplan, which it then has to drop: check_work() throws once the work exceeds the cap.
+  struct WorkCapReached {};
+  uint64_t work_cap() const { return work_cap_; }
+  void set_work_cap(uint64_t cap) { work_cap_ = cap; }
   // Drops all operators of a read, and runs another plan of the same statement instead. The caller keeps the old plan.
   void start_over(std::shared_ptr<const Plan> plan);
   // The path searches, on all of the statement's threads, that are in the middle of listing very many paths.
@@ -98,7 +106,7 @@ class Executor final : public SubqueryFactory {
 
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
-  uint64_t work_ = 0, work_limit_ = UINT64_MAX;
+  uint64_t work_ = 0, work_limit_ = UINT64_MAX, work_cap_ = UINT64_MAX;
   std::function<uint64_t()> review_;
   std::atomic<int> own_long_listings_{0};
   std::atomic<int>* long_listings_ = &own_long_listings_;

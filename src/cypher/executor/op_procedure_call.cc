@@ -1,4 +1,5 @@
 #include "cypher/executor/executor.h"
+#include "cypher/executor/filtered_search.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/procedure_batches.h"
 #include "cypher/functions/entities.h"
@@ -25,6 +26,7 @@ class ProcedureCallOperator final : public Operator {
     keep_ = slots_but(own);
     yielded_.resize(call_.procedure->outputs.size());
     for (const auto& item : call_.yields) yielded_[item.first] = true;
+    if (call_.search != nullptr) search_ = std::make_unique<FilteredSearch>(executor, call_);
   }
 
  private:
@@ -109,6 +111,8 @@ class ProcedureCallOperator final : public Operator {
     const graph::GraphMutations* watched = commits_ ? nullptr : caller_.transaction;
     const graph::WriteCounters before = watched == nullptr ? graph::WriteCounters() : watched->counters();
     auto rows = rows_of(ProcedureCall{caller_, context(), std::move(values), batches.get(), &yielded_});
+    if (search_ != nullptr && rows != nullptr)
+      rows = search_->run(dynamic_cast<OpenSearch&>(*rows), {&batch, row}, argument());
     if (watched != nullptr) require_declared(watched->counters() - before);
     if (commits_) executor_.batches().go_on_outside();
     return rows;
@@ -152,6 +156,7 @@ class ProcedureCallOperator final : public Operator {
   std::vector<Slot> keep_;
   std::vector<bool> yielded_;
   std::vector<EvaluatorPtr> arguments_;
+  std::unique_ptr<FilteredSearch> search_;  // null unless this is a SEARCH with a WHERE
   ProcedureContext caller_;
   Batch* in_ = nullptr;
   uint32_t position_ = 0;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "cypher/executor/executor.h"
+#include "cypher/executor/filtered_search.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/path_shortcut_runner.h"
 #include "cypher/functions/foreign_entities.h"
@@ -135,6 +136,7 @@ class PlanExecution final : public Execution {
       };
       add_if_any("SpilledBytes", static_cast<int64_t>(counters.spilled_bytes));
       describe_path_mechanisms(counters, description);
+      describe_search_outcome(counters, description);
       if (restricted) return;  // pages hold hidden data too
       add_if_any("PageCacheMisses", counters.disk.page_faults);
       add_if_any("DiskWaitTime", counters.disk.wait.count());

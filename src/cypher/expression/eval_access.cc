@@ -86,6 +86,17 @@ class Property final : public Evaluator {
                                subjects.ids_at(rows, &ids_), out);
   }
 
+  bool eval_contains(const Frame& frame, std::span<const uint32_t> rows, const Value* constant, const Column& items,
+                     Column* out) override {
+    Property& first = first_ != nullptr ? *first_ : *this;
+    const Slot slot = first.subject_->plain_slot();
+    if (slot == kNoSlot || !frame.batch->column(slot).has_ids() || frame.context.has_deleted()) return false;
+    const graph::PropertyKeyId key = first.key_.find(frame.context);
+    const Column& subjects = frame.batch->column(slot);
+    return key != graph::kNoToken && InnerReader(frame.context, entity_kind(subjects), key, inner_path_)
+                                         .contains(subjects.ids_at(rows, &ids_), constant, items, out);
+  }
+
  private:
   static graph::EntityKind entity_kind(const Column& ids) {
     return ids.form() == Column::Form::kNodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;

@@ -89,7 +89,10 @@ class In final : public Evaluator {
     return search_.contains(item, constant != nullptr ? *constant : list_.evaluator().eval(frame));
   }
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
+    const Value* constant = item_->constant();
+    if (constant != nullptr && search_stored(frame, rows, constant, out)) return;
     item_->eval_rows(frame, rows, out);
+    if (constant == nullptr && search_stored(frame, rows, nullptr, out)) return;
     if (search_words(out) || search_ids(frame, rows, out)) return;
     list_.apply(
         frame, rows, out, [](Column*, Column*) { return false; },
@@ -97,6 +100,12 @@ class In final : public Evaluator {
   }
 
  private:
+  bool search_stored(const Frame& frame, std::span<const uint32_t> rows, const Value* constant, Column* items) {
+    if (!list_.evaluator().eval_contains(frame, rows, constant, *items, &found_)) return false;
+    std::swap(*items, found_);
+    return true;
+  }
+
   // Looks for entities in a list variable without boxing them. Consecutive rows mostly have the same list.
   bool search_ids(const Frame& frame, std::span<const uint32_t> rows, Column* items) {
     constexpr size_t kFewIds = 32;
@@ -170,6 +179,7 @@ class In final : public Evaluator {
   EvaluatorPtr item_;
   RightOperand list_;
   ListSearch search_;
+  Column found_;
   Value sorted_list_;
   graph::ValueType sorted_type_ = graph::ValueType::kNull;
   std::vector<uint64_t> ids_;

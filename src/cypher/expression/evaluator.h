@@ -50,6 +50,12 @@ class Evaluator {
                             std::vector<graph::NumberArray>* /*out*/) {
     return false;
   }
+  // Sets row i of *out to whether the list at rows[i] has an item: `constant`, or if that is null row i of `items`.
+  // Returns false if that takes eval_rows().
+  virtual bool eval_contains(const Frame&, std::span<const uint32_t> /*rows*/, const graph::Value* /*constant*/,
+                             const Column& /*items*/, Column* /*out*/) {
+    return false;
+  }
   // The slot, if the expression is just a column of the row.
   virtual Slot plain_slot() const { return kNoSlot; }
   // The value, if it is the same for every row and already known; else null.

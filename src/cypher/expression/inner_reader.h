@@ -1,6 +1,7 @@
 #pragma once
 
-// Reads n.key.inner.inner from the stored bytes of a map, without decoding the map's other entries.
+// Reads n.key.inner.inner from the stored bytes of a map, without decoding the map's other entries, and looks for an
+// item in a stored list in the same way.
 
 #include <optional>
 #include <span>
@@ -22,6 +23,8 @@ class InnerReader {
   graph::Value read(uint64_t id);
   // Returns false if the first property that it meets is no map. Dates, for example, have a faster way to their parts.
   bool read(std::span<const uint64_t> ids, const void* batch, Column* out);
+  // See Evaluator::eval_contains. Returns false unless all values are short lists or absent.
+  bool contains(std::span<const uint64_t> ids, const graph::Value* constant, const Column& items, Column* out);
 
  private:
   graph::StoredValue stored(uint64_t id);

@@ -73,6 +73,7 @@ void collect_clause(const Clause* clause, Mentions* out) {
     }
     case ClauseKind::kCallProcedure: {
       const auto& c = static_cast<const CallProcedureClause&>(*clause);
+      if (c.search != nullptr) collect_mentions(c.search->where, out);
       for (const Expr* e : c.arguments) collect_mentions(e, out);
       return collect_mentions(c.where, out);
     }

@@ -167,6 +167,20 @@ Value char_length(QueryContext& context, Arguments args) {
   return Value::integer(static_cast<int64_t>(context.text_positions().length(args[0])));
 }
 
+// The result is a single term of the query syntax, which the index's analyzer splits into words. Capital letters are
+// escaped too, because AND, OR and NOT are operators.
+Value plain_words(QueryContext& context, Arguments args) {
+  const std::string_view text = string_argument(args[0]);
+  context.room_for(2 * text.size());
+  std::string query;
+  for (const char c : text.empty() ? " " : text) {
+    const bool is_harmless = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c & 0x80) != 0;
+    if (!is_harmless) query.push_back('\\');
+    query.push_back(c);
+  }
+  return Value::string(query);
+}
+
 }  // namespace
 
 void add_string_functions(FunctionTable& t) {
@@ -201,6 +215,8 @@ void add_string_functions(FunctionTable& t) {
   t.scalar("split(original :: STRING, splitDelimiters :: STRING | LIST<STRING>) :: LIST<STRING>", "String", split,
            "The parts of a string between delimiters.")
       .item_kernel = split_item_kernel;
+  t.scalar("fulltext.plain(text :: STRING) :: STRING", "String", plain_words,
+           "A full-text query for any of the words of a text, in which no character is an operator.");
   for (const char* name : {"char_length(input :: STRING) :: INTEGER", "character_length(input :: STRING) :: INTEGER"})
     t.scalar(name, "Scalar", char_length, "How many characters a string has.").kernel = length_kernel;
 }

@@ -348,6 +348,8 @@ struct SearchSubclause {  // SEARCH variable IN (VECTOR INDEX index FOR query WH
   bool fulltext = false;
   Expr *index_parameter = nullptr, *query = nullptr, *where = nullptr, *analyzer = nullptr;
   Expr *skip = nullptr, *limit = nullptr;
+  graph::EntityKind entity = graph::EntityKind::kNode;  // resolved
+  Slot candidate = kNoSlot;                             // resolved: `variable` inside `where`
 };
 
 struct MatchClause : Clause {
@@ -460,6 +462,7 @@ struct CallProcedureClause : Clause {
   std::vector<YieldItem> yields;
   bool has_yield = false, yield_star = false;
   Expr* where = nullptr;
+  SearchSubclause* search = nullptr;  // resolved: the SEARCH that this call does, if that has a WHERE
 };
 
 struct InTransactions {
@@ -558,7 +561,8 @@ struct CreateIndexCommand : Command {
   std::string variable;
   std::vector<std::string> labels_or_types;  // empty: lookup index on EACH labels(n) / type(r)
   std::vector<std::string> keys;
-  Expr* options = nullptr;  // map or parameter
+  std::vector<std::string> inner_path;  // kInnerKey, kItems: the keys that lead into the only property
+  Expr* options = nullptr;              // map or parameter
 };
 struct DropIndexCommand : Command {
   DropIndexCommand() : Command(CommandKind::kDropIndex) {}

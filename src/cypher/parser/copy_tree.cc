@@ -98,7 +98,7 @@ class TreeCopier {
   void redirect(RemoveClause& c) { all(c.items); }
   void redirect(DeleteClause& c) { all(c.expressions); }
   void redirect(ForeachClause& c) { all(c.list, c.body); }
-  void redirect(CallProcedureClause& c) { all(c.arguments, c.where); }
+  void redirect(CallProcedureClause& c) { all(c.arguments, c.where, c.search); }
   void redirect(CallSubqueryClause& c) { all(c.imports, c.query, c.in_transactions); }
   void redirect(LoadCsvClause& c) { all(c.url); }
   void redirect(ShowClause& c) { all(c.command); }

@@ -134,12 +134,12 @@ void Parser::index_target(CreateIndexCommand* out) {
       out->keys.push_back(expect_name("a property key"));
     } while (symbol(","));
     expect_symbol("]");
+  } else if (out->index_kind == graph::IndexKind::kRange) {
+    range_keys(out);
   } else {
     const Position position = here();
     out->keys = property_list(out->variable, true);
-    const bool single = out->index_kind == graph::IndexKind::kText || out->index_kind == graph::IndexKind::kPoint ||
-                        out->index_kind == graph::IndexKind::kVector;
-    if (single && out->keys.size() != 1) {
+    if (out->keys.size() != 1) {
       const char* kind = out->index_kind == graph::IndexKind::kText    ? "text"
                          : out->index_kind == graph::IndexKind::kPoint ? "point"
                                                                        : "vector";

@@ -21,12 +21,8 @@ SearchSubclause* Parser::search_subclause() {
   command_name(&search->index, &search->index_parameter);
   expect_word("FOR");
   search->query = expression();
-  if (search->fulltext) {
-    if (is_word("WHERE")) fail("WHERE cannot be used together with FULLTEXT INDEX: write it behind the SEARCH", here());
-    if (words("WITH", "ANALYZER")) search->analyzer = expression();
-  } else if (word("WHERE")) {
-    search->where = expression();
-  }
+  if (search->fulltext && words("WITH", "ANALYZER")) search->analyzer = expression();
+  if (word("WHERE")) search->where = expression();
   if (word("SKIP") || word("OFFSET")) search->skip = expression();
   expect_word("LIMIT");
   search->limit = expression();
@@ -37,6 +33,28 @@ SearchSubclause* Parser::search_subclause() {
     search->score = expect_name("a variable");
   }
   return search;
+}
+
+// (n.a, n.b), (n.a.inner) or EACH n.a[.inner]. One key needs no parentheses.
+void Parser::range_keys(CreateIndexCommand* out) {
+  const Position start = here();
+  const bool each = !is_symbol(".", 1) && word("EACH");
+  if (each && is_symbol("["))
+    fail("Write EACH n.key for the items of a list. EACH [n.key] needs CREATE FULLTEXT INDEX", here());
+  const bool parentheses = symbol("(");
+  do {
+    const Position position = here();
+    if (expect_name("a variable") != out->variable)
+      fail("The property must be one of '" + out->variable + "'", position);
+    expect_symbol(".");
+    out->keys.push_back(expect_name("a property key"));
+    while (symbol(".")) out->inner_path.push_back(expect_name("a key"));
+  } while (parentheses && symbol(","));
+  if (parentheses) expect_symbol(")");
+  if (!each && out->inner_path.empty()) return;
+  if (out->keys.size() > 1)
+    fail("An index on the items of a list or on an inner key has only one property: create an index for each", start);
+  out->index_kind = each ? graph::IndexKind::kItems : graph::IndexKind::kInnerKey;
 }
 
 // [WITH [n.a, n.b]]

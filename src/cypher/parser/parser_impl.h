@@ -133,6 +133,7 @@ class Parser {
   // ---- SEARCH (parse_search.cc)
   SearchSubclause* search_subclause();  // null: none starts here
   void filter_keys(CreateIndexCommand* out);
+  void range_keys(CreateIndexCommand* out);
 
   // ---- Patterns (parse_pattern.cc)
   std::vector<PathPattern*> pattern_list();

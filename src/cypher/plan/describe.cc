@@ -163,6 +163,8 @@ std::string Describer::operator_name(const PlanNode& node) {
     case PlanOp::kSchemaCommand:
       return static_cast<const PlanSchemaCommand&>(node).command->kind >= CommandKind::kAccess ? "AdministrationCommand"
                                                                                                : "SchemaCommand";
+    case PlanOp::kProcedureCall:
+      return static_cast<const PlanProcedureCall&>(node).search != nullptr ? "FilteredSearch" : "ProcedureCall";
     case PlanOp::kMemoize: return node.right == nullptr ? "Memoize" : "SubqueryJoin";
     case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
     case PlanOp::kSetProperties:
@@ -202,10 +204,12 @@ std::string Describer::items(const std::vector<SlotExpr>& list) const {
 }
 
 std::string Describer::index_details(const PlanIndexSeek& n) const {
-  const char* kind = n.unique                                   ? "UNIQUE "
-                     : n.index_kind == graph::IndexKind::kText  ? "TEXT INDEX "
-                     : n.index_kind == graph::IndexKind::kPoint ? "POINT INDEX "
-                                                                : "RANGE INDEX ";
+  const char* kind = n.unique                                      ? "UNIQUE "
+                     : n.index_kind == graph::IndexKind::kText     ? "TEXT INDEX "
+                     : n.index_kind == graph::IndexKind::kPoint    ? "POINT INDEX "
+                     : n.index_kind == graph::IndexKind::kInnerKey ? "INNER KEY INDEX "
+                     : n.index_kind == graph::IndexKind::kItems    ? "ITEM INDEX "
+                                                                   : "RANGE INDEX ";
   std::string text = n.op == PlanOp::kRelationshipIndexSeek
                          ? kind +
                                step(n.from, n.entity, {n.label_or_type},
@@ -213,10 +217,13 @@ std::string Describer::index_details(const PlanIndexSeek& n) const {
                                "("
                          : kind + name(n.entity) + ":" + n.label_or_type.name + "(";
   for (size_t i = 0; i < n.properties.size(); ++i) text += (i == 0 ? "" : ", ") + n.properties[i].name;
-  text += ")";
+  std::string inner;
+  for (const std::string& key : n.inner_path) inner += "." + key;
+  text += inner + ")";
   for (size_t i = 0; i < n.keys.size(); ++i) {
     const SeekKey& key = n.keys[i];
-    text += (i == 0 ? " WHERE " : " AND ") + n.properties[i].name;
+    text += i == 0 ? " WHERE " : " AND ";
+    text += n.index_kind == graph::IndexKind::kItems ? "item" : n.properties[i].name + inner;
     switch (key.kind) {
       case SeekKind::kEqual: text += " = " + text_of(*key.lower); break;
       case SeekKind::kIn: text += " IN " + text_of(*key.lower); break;

@@ -11,6 +11,7 @@
 #include "cypher/plan/path_search.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/procedures/registry.h"
+#include "graph/search/computed_keys.h"
 
 namespace graft::cypher {
 
@@ -32,7 +33,7 @@ bool NameSet::meets(const NameSet& other) const {
 }
 
 bool asks_for_one_key(const PlanIndexSeek& seek) {
-  return seek.keys.size() == seek.properties.size() &&
+  return !graph::has_computed_keys(seek.index_kind) && seek.keys.size() == seek.properties.size() &&
          std::all_of(seek.keys.begin(), seek.keys.end(),
                      [](const SeekKey& key) { return key.kind == SeekKind::kEqual; });
 }

@@ -204,7 +204,8 @@ struct PlanIndexSeek : PlanSeek {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   graph::IndexKind index_kind = graph::IndexKind::kRange;
   std::string index_name;
   Token label_or_type;
-  std::vector<Token> properties;  // all of the index
+  std::vector<Token> properties;        // all of the index
+  std::vector<std::string> inner_path;  // of an index with computed keys, whose seek finds more than the matches
   std::vector<SeekKey> keys;
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
@@ -349,7 +350,8 @@ struct PlanLoadCsv : PlanNode {
   std::string field_terminator;
   Slot line_slot = kNoSlot, file_slot = kNoSlot;  // linenumber(), file(); kNoSlot: not used
 };
-struct ProcedureInfo;  // procedures/registry.h
+struct ProcedureInfo;   // procedures/registry.h
+struct SearchSubplans;  // search_subplans.h
 struct PlanProcedureCall : PlanNode {
   PlanProcedureCall() : PlanNode(PlanOp::kProcedureCall) {}
   std::string name;
@@ -357,6 +359,7 @@ struct PlanProcedureCall : PlanNode {
   std::vector<Expr*> arguments;
   std::vector<std::pair<uint32_t, Slot>> yields;  // index of the output field -> slot
   bool is_void = false;                           // no output fields: input rows pass through
+  const SearchSubplans* search = nullptr;         // of a SEARCH with a WHERE, which is shown as FilteredSearch
 };
 struct PlanGraphPart : PlanNode {  // runs a part for each input row, and adds the part's columns
   PlanGraphPart() : PlanNode(PlanOp::kUse) {}

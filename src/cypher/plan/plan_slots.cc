@@ -7,6 +7,7 @@
 #include "cypher/plan/multiway_join.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/path_search.h"
+#include "cypher/plan/search_subplans.h"
 
 namespace graft::cypher {
 namespace {
@@ -99,7 +100,10 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
     case PlanOp::kTopBound: return one(as<PlanTopBound>(node).key);
     case PlanOp::kUnwind: return one(as<PlanUnwind>(node).list);
     case PlanOp::kLoadCsv: return one(as<PlanLoadCsv>(node).url);
-    case PlanOp::kProcedureCall: return all(as<PlanProcedureCall>(node).arguments);
+    case PlanOp::kProcedureCall:
+      if (const SearchSubplans* search = as<PlanProcedureCall>(node).search)
+        all({search->listing, search->test, search->recheck});
+      return all(as<PlanProcedureCall>(node).arguments);
     case PlanOp::kUse: return all(as<PlanGraphPart>(node).arguments);
     case PlanOp::kCreate: return each_created(as<PlanCreate>(node).nodes, as<PlanCreate>(node).relationships, visit);
     case PlanOp::kSetProperties:

@@ -1,6 +1,7 @@
 #include "cypher/planner/index_candidates.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "base/work_meter.h"
@@ -26,6 +27,20 @@ void collect_keys_of(const Expr* e, Slot entity, std::set<std::string>* keys) {
   WorkMeter::steps(1);
   if (is_property_of(e, entity)) keys->insert(e->name);
   for (const Expr* child : e->children) collect_keys_of(child, entity, keys);
+}
+
+// Adds the keys of each chain such as n.a or n.a.b.c in the expression.
+void collect_key_paths(const Expr* e, Slot entity, std::set<std::vector<std::string>>* paths) {
+  if (e == nullptr || paths->size() >= kMaxCandidateKeys) return;
+  WorkMeter::steps(1);
+  std::vector<std::string> path;
+  const Expr* subject = e;
+  for (; subject->kind == ExprKind::kProperty && subject->name.size() <= kMaxCandidateNameBytes &&
+         path.size() < kMaxCandidateKeys;
+       subject = subject->children[0])
+    path.insert(path.begin(), subject->name);
+  if (!path.empty() && subject->kind == ExprKind::kVariable && subject->slot == entity) paths->insert(std::move(path));
+  for (const Expr* child : e->children) collect_key_paths(child, entity, paths);
 }
 
 // Describes how the rows of an operator that finds entities are used by the operators above.
@@ -64,6 +79,25 @@ class RowsAbove {
     out->other_conditions = std::ranges::any_of(conditions_, [&](const SeekCondition& c) {
       return !is_label_test(c.expression) && !used.contains(c.expression);
     });
+  }
+
+  // A filter that an index on the items of a list, or on an inner key, could serve.
+  void read_inner_filter(Slot entity, const SlotSet& found, IndexCandidate* out) const {
+    std::set<std::vector<std::string>> paths;
+    for (const SeekCondition& c : conditions_) collect_key_paths(c.expression, entity, &paths);
+    const auto known = [&](const Expr* e) { return is_repeatable(e) && slots_of(e, found).empty(); };
+    for (const std::vector<std::string>& path : paths) {
+      KeyConditions conditions(conditions_, entity, path[0], known, {path.begin() + 1, path.end()});
+      SeekKey key;
+      if (conditions.by_items(&key)) out->kind = graph::IndexKind::kItems;
+      else if (path.size() > 1 && (conditions.by_values(&key) || conditions.by_bounds(&key)))
+        out->kind = graph::IndexKind::kInnerKey;
+      else continue;
+      out->equal_keys = path;
+      const auto tests = std::ranges::count_if(conditions_, std::not_fn(is_label_test), &SeekCondition::expression);
+      out->other_conditions = tests > std::ssize(conditions.used());
+      return;
+    }
   }
 
   // A join by value. Its smaller side would drive the seeks.
@@ -191,6 +225,7 @@ class CandidateMarker {
       candidate.last_key.clear();
       candidate.other_conditions = true;
     }
+    if (candidate.equal_keys.empty() && candidate.last_key.empty()) above.read_inner_filter(entity, found, &candidate);
     if ((candidate.equal_keys.empty() && candidate.last_key.empty()) || above.last()->keeps_for >= 0) return;
     path.back()->scans_for = above.last()->keeps_for = static_cast<int>(plan_.index_candidates.size());
     plan_.index_candidates.push_back(std::move(candidate));

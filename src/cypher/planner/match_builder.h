@@ -41,6 +41,7 @@ class MatchBuilder {
   void order_page_outside(const PlanNode* input, std::span<Clause* const> following, PlanStream* s);
   // Call before a MATCH, or after a WITH. Sorts the rows if that clause's WHERE has a page key in their columns.
   void order_filtered_page(Expr* where, std::span<Clause* const> following, PlanStream* s);
+  const PlannerOptions& options() const { return options_; }
   std::vector<Notification> take_notifications() { return std::move(notifications_); }
 
  private:

@@ -56,6 +56,13 @@ class PlanBuilder {
   PlanNode* command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns);
   void note_writes(QueryType type);
 
+  // ---- The WHERE inside SEARCH (plan_search.cc)
+  const SearchSubplans* search_subplans(const SearchSubclause& search, PlanStream* s);
+  void draw_search_operands(const SearchSubclause& search, PlanStream* s);
+  void search_test(const std::vector<Expr*>& conjuncts, PlanStream inner, SearchSubplans* plans);
+  void search_listing(const SearchSubclause& search, std::vector<Expr*> conjuncts, const std::vector<Expr*>& planned,
+                      PlanStream inner, SearchSubplans* plans);
+
   // ---- Clauses before a procedure that writes row by row (plan_procedure_input.cc)
   // For each clause, whether its rows arrive at such a procedure one at a time.
   std::vector<bool> find_procedure_inputs(std::span<Clause* const> clauses) const;

@@ -18,6 +18,7 @@
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/fold.h"
 #include "cypher/planner/step_predicates.h"
+#include "graph/search/computed_keys.h"
 
 namespace graft::cypher {
 namespace {
@@ -151,10 +152,12 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
 double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const {
   if (chosen.steps.empty() || planned_as_written(g)) return 0;
   const LeafChoice& first = chosen.steps[0].leaf;
+  const bool has_computed_keys = first.index != nullptr && graph::has_computed_keys(first.index->kind);
   bool other_filter = false;
   for (size_t p = 0; p < g.predicates.size(); ++p) {
     other_filter |= g.predicates[p].expression->kind != ExprKind::kHasLabels &&
-                    std::ranges::count(first.solved, static_cast<int>(p)) == 0;
+                    std::ranges::count(first.solved, static_cast<int>(p)) == 0 &&
+                    !(has_computed_keys && std::ranges::count(first.narrowed_by, static_cast<int>(p)) > 0);
   }
   const bool seeks_often = first.index != nullptr && chosen.rows > first.rows;  // a hash join may replace that
   // The rows for a range, or for a part of a composite key, are only guessed. If they are many, a start in order is

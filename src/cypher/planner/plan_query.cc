@@ -246,6 +246,7 @@ void PlanBuilder::call_procedure(const CallProcedureClause& c, PlanStream* s) {
   if (info->mode == ProcedureMode::kSchema) note_writes(QueryType::kSchema);
   large_write_ |= info->takes_long;
   for (Expr* argument : c.arguments) call->arguments.push_back(lower(argument, *s));
+  if (c.search != nullptr) call->search = search_subplans(*c.search, s);
   draft_.leaf_or_top(s);
   SlotSet nulls;
   for (const YieldItem& item : c.yields) {

@@ -41,6 +41,16 @@ class RandomSeekTexts {
   // Each order is total, and no column shows which of 1 and 1.0 stands for a group.
   std::string query() { return expand("M W R"); }
 
+  // For the indexes on items and inner keys. The properties m and t hold maps and lists, and now and then `odd`.
+  std::string inner_query() { return expand("M where J return x.id order by x.id"); }
+  std::string inner_change(const std::string& odd, uint32_t share) {
+    const std::string some = expand(random_() % 2 == 0 ? "match (x:N)" : "match ()-[x:R]->()") + " where x.id % " +
+                             std::to_string(share) + " = " + std::to_string(random_() % share);
+    if (share > 1 && random_() % 8 == 0) return some + expand(random_() % 2 == 0 ? " remove x.m" : " set x.t = S");
+    if (share > 1 && random_() % 8 == 0) return some + " set x.m = " + odd;
+    return some + expand(" set x.m = [E, E, E, E, E, E, E][x.id % 7], x.t = [L, L, [S, S], [1, 1, 1.0], []][x.id % 5]");
+  }
+
  private:
   static constexpr uint32_t kNodes = 60;
 
@@ -88,6 +98,14 @@ class RandomSeekTexts {
           "K C O",
           "[m in [K] where m is :: map | m.k][0] C V"}},
         {'K', {"x.a", "x.a", "x.b"}},
+        {'E', {"{x: S, year: S, t: L, in: {k: S}}", "{x: 1, t: S, in: null}", "{year: 2020, in: {}}", "{}", "null"}},
+        {'H', {"x.m.x", "x.m.year", "x.m.in.k", "x.m['x']"}},
+        {'F', {"x.t", "x.t", "x.m.t"}},
+        {'I',
+         {"H = V", "H = V", "H = 2020", "H C V", "V C H", "H in L", "H starts with T", "H > V and H <= V", "V in F",
+          "V in F", "1 in F", "T in F", "x.id in F", "any(v in L where v in F)", "any(v in F where v in L)",
+          "any(v in F where V = v)", "any(v in F where v = [v, 1][1])"}},
+        {'J', {"I", "I", "I", "I and I", "I and P", "(I or I)", "not (I)", "(I) is null"}},
         {'C', {"=", "<", "<=", ">", ">=", "<>"}},
         {'S',
          {"0", "1", "1", "1.0", "2", "2.5", "T", "T", "true", "0.0 / 0.0", "[1, 2]", "[1, 2.5]", "date('2020-01-01')",
@@ -159,6 +177,55 @@ TEST(RandomSeeks, GiveTheRowsOfThePlainPlanInTheirOrder) {
   }
   for (const char* name : {"Fallback", "LimitWithTies", "NodeIndexSeek", "NodeIndexSeekByRange", "NodeIndexScan"})
     EXPECT_GT(operators[name], 20) << name;
+}
+
+// A failure has to be the scan's too. Which of several failing rows is reported depends on the plan.
+TEST(RandomSeeks, OfItemsAndInnerKeysGiveTheRowsAndErrorsOfAScan) {
+  std::map<std::string, int> tally;
+  const auto outcome = [&](InProcessDatabase& database, const std::string& text) {
+    const auto answer = database.run("PROFILE " + text);
+    std::string rows = answer.ok() ? "" : "error";
+    ++tally[answer.ok() ? "answers" : "errors"];
+    if (!answer.ok()) return rows;
+    tally_operators(answer->profile.value_or(PlanDescription()), &tally);
+    for (const auto& row : answer->rows) rows += graph::to_text(row[0]) + " ";
+    return rows;
+  };
+  const std::vector<std::string> odd = {"date('2020-01-01')",
+                                        "point({x: 1, y: 2})",
+                                        "duration('P1D')",
+                                        "'a'",
+                                        "[1]",
+                                        "{in: 1, t: ['a', apoc.text.repeat('a', 9000)]}",
+                                        "{x: apoc.text.repeat('a', 9000), year: 0.0 / 0.0}"};
+  for (uint32_t seed = 0; seed < 2 * odd.size(); ++seed) {
+    RandomSeekTexts random(seed);
+    InProcessDatabase plain(PlannerOptions{.optimise = false}), indexed(PlannerOptions{.shake = seed % 2 * seed});
+    plain.options().row_by_row = true;
+    const auto change = [&](const std::string& text) {
+      for (InProcessDatabase* database : {&plain, &indexed}) ASSERT_TRUE(database->run(text).ok()) << text;
+    };
+    for (const std::string& text : random.graph()) change(text);
+    for (int i = 0; i < 4; ++i) change(random.inner_change("", 1));
+    for (const char* on : {"(x:N) ON ", "()-[x:R]-() ON "}) {
+      for (const char* key : {"(x.m.x)", "x.m.year", "(x.m.in.k)", "EACH x.t", "EACH x.m.t"})
+        ASSERT_TRUE(indexed.run(std::string("CREATE INDEX FOR ") + on + key).ok()) << key;
+    }
+    for (int i = 0; i < 120; ++i) {
+      if (i % 4 == 0) change(random.inner_change(odd[seed / 2], 20));
+      if (i % 40 == 10) change("MATCH (x:N) WHERE x.id % 9 = 4 REMOVE x:N SET x:Was");
+      if (i % 40 == 30) change("MATCH (x:Was) SET x:N");
+      if (i == 100) change("MATCH (x:N) WHERE x.id % 11 = 9 DETACH DELETE x");
+      const bool has_own_writes = i % 5 == 0;
+      if (has_own_writes) plain.begin(), indexed.begin(), change(random.inner_change(odd[seed / 2], 3));
+      const std::string text = random.inner_query();
+      ASSERT_EQ(outcome(indexed, text), outcome(plain, text)) << "seed " << seed << ": " << text;
+      plain.rollback(), indexed.rollback();
+    }
+  }
+  for (const char* name : {"errors", "NodeIndexSeek", "NodeIndexSeekByRange", "DirectedRelationshipIndexSeek"})
+    EXPECT_GT(tally[name], 20) << name;
+  EXPECT_GT(tally["answers"], 2 * tally["errors"]);
 }
 
 }  // namespace

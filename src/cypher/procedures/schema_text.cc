@@ -31,6 +31,8 @@ std::string_view index_type_name(IndexKind kind) {
     case IndexKind::kLookup: return "LOOKUP";
     case IndexKind::kFulltext: return "FULLTEXT";
     case IndexKind::kVector: return "VECTOR";
+    case IndexKind::kInnerKey: return "INNER_KEY";
+    case IndexKind::kItems: return "ITEM";
   }
   return "";
 }
@@ -43,6 +45,8 @@ std::string_view index_provider_name(IndexKind kind) {
     case IndexKind::kLookup: return "token-lookup-1.0";
     case IndexKind::kFulltext: return "fulltext-1.0";
     case IndexKind::kVector: return "vector-2.0";
+    case IndexKind::kInnerKey: return "inner-key-1.0";
+    case IndexKind::kItems: return "item-1.0";
   }
   return "";
 }

@@ -7,6 +7,7 @@
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
+#include "graph/search/vector_pages.h"
 
 namespace graft::cypher {
 namespace {
@@ -37,52 +38,104 @@ const graph::IndexDefinition& searched_index(const ProcedureCall& call, graph::I
   return *index;
 }
 
-struct SearchCall {
-  SearchCall(const ProcedureCall& call, graph::IndexKind kind)
-      : index(searched_index(call, kind)),
-        query(call.arguments[2]),
-        refinement(call.arguments[3]),
-        skip(search_count(call.arguments[4])),
-        limit(search_count(call.arguments[5])) {}
+class OpenVectorSearch final : public OpenSearch {
+ public:
+  OpenVectorSearch(const ProcedureCall& call, VectorIndexes* indexes)
+      : OpenSearch(call, graph::IndexKind::kVector), indexes_(indexes) {
+    if (!call.arguments[2].is_null() && limit_ > 0) query_ = query_vector(call.arguments[2], index_);
+  }
+  bool is_empty() const { return query_.empty(); }
 
-  std::unique_ptr<ProcedureRows> rows_of(const std::vector<VectorHit>& hits) const {
-    std::vector<std::vector<graph::Value>> rows;
-    for (size_t i = skip; i < std::min(hits.size(), skip + limit); ++i) {
-      QueryContext::tick();
-      rows.push_back({index.entity == graph::EntityKind::kNode ? graph::Value::node(hits[i].id)
-                                                               : graph::Value::relationship(hits[i].id),
-                      graph::Value::floating(hits[i].score)});
-    }
-    return make_rows(std::move(rows));
+  // Beyond these depths the derived index would compare all its codes (search/derived_index_search.cc).
+  size_t depth_for(size_t n) const override {
+    constexpr size_t kDeepestWalk = 4096, kVectorsPerHit = 32;
+    if (index_.state != graph::IndexState::kOnline) return 0;
+    return n <= kDeepestWalk && n <= graph::all_vectors(context_.view(), index_).count / kVectorsPerHit ? n : 0;
+  }
+  uint64_t entities_scanned() const override { return vectors_without_graph(context_.view(), indexes_, index_); }
+  std::vector<VectorHit> best(size_t n) override { return nearest_vectors(context_, indexes_, index_, query_, n); }
+  std::vector<VectorHit> best_among(std::span<const uint64_t> ids) override {
+    return nearest_vectors_among(context_, indexes_, index_, query_, wanted(), ids);
   }
 
-  const graph::IndexDefinition& index;
-  const graph::Value &query, &refinement;
-  const size_t skip, limit;
+ private:
+  std::unique_ptr<ProcedureRows> unfiltered_rows() override { return rows_of(best(wanted())); }
+
+  VectorIndexes* const indexes_;
+  std::vector<float> query_;
 };
 
-std::unique_ptr<ProcedureRows> search_vector_index(const ProcedureCall& call, VectorIndexes* indexes) {
-  const SearchCall search(call, graph::IndexKind::kVector);
-  const SearchFilter filter(call.query.view(), search.index, search.refinement);
-  if (search.query.is_null() || search.limit == 0) return nullptr;
-  return search.rows_of(nearest_vectors(call.query, indexes, search.index, query_vector(search.query, search.index),
-                                        search.skip + search.limit, &filter));
-}
+class OpenTextSearch final : public OpenSearch {
+ public:
+  explicit OpenTextSearch(const ProcedureCall& call) : OpenSearch(call, graph::IndexKind::kFulltext) {
+    const graph::Value &query = call.arguments[2], &name = call.arguments[3];
+    const graph::TextAnalyzer* analyzer =
+        name.type() == graph::ValueType::kString ? graph::TextAnalyzer::find(name.as_string()) : nullptr;
+    if (analyzer == nullptr && !name.is_null())
+      throw_error(ErrorCode::kArgument, "No such full text analyzer: " + graph::to_text(name));
+    if (query.is_null() || limit_ == 0) return;
+    if (query.type() != graph::ValueType::kString) throw_type("String", query);
+    ranking_ = search_text(context_, index_, query.as_string(), analyzer);
+  }
+  bool is_empty() const { return ranking_ == nullptr; }
 
-std::unique_ptr<ProcedureRows> search_fulltext_index(const ProcedureCall& call) {
-  const SearchCall search(call, graph::IndexKind::kFulltext);
-  const graph::TextAnalyzer* analyzer = nullptr;
-  if (search.refinement.type() == graph::ValueType::kString)
-    analyzer = graph::TextAnalyzer::find(search.refinement.as_string());
-  if (analyzer == nullptr && !search.refinement.is_null())
-    throw_error(ErrorCode::kArgument, "No such full text analyzer: " + graph::to_text(search.refinement));
-  if (search.query.is_null() || search.limit == 0) return nullptr;
-  if (search.query.type() != graph::ValueType::kString) throw_type("String", search.query);
-  return text_rows(call.query, search_text(call.query, search.index, search.query.as_string(), analyzer),
-                   search.index.entity, search.skip, search.limit);
+  void allow_other_reads() override {
+    if (!context_.reads_one_version()) ranking_->copy_blocks();
+  }
+  size_t depth_for(size_t n) const override { return std::min<uint64_t>(n, ranking_->postings() + 1); }
+  std::vector<VectorHit> best(size_t n) override { return hits_of(ranking_->best(n)); }
+  std::vector<VectorHit> best_among(std::span<const uint64_t> ids) override {
+    return hits_of(ranking_->best_among(ids, wanted()));
+  }
+
+ private:
+  static std::vector<VectorHit> hits_of(const std::vector<Scored>& matches) {
+    std::vector<VectorHit> hits;
+    hits.reserve(matches.size());
+    for (const Scored& match : matches) hits.push_back({match.id, match.score});
+    return hits;
+  }
+
+  std::unique_ptr<ProcedureRows> unfiltered_rows() override {
+    return text_rows(context_, std::move(ranking_), index_.entity, skip_, limit_);
+  }
+
+  std::unique_ptr<TextRanking> ranking_;
+};
+
+template <class Search, class... Arguments>
+std::unique_ptr<ProcedureRows> open_search(const ProcedureCall& call, Arguments... arguments) {
+  auto search = std::make_unique<Search>(call, arguments...);
+  if (search->is_empty()) return nullptr;
+  return search;
 }
 
 }  // namespace
+
+OpenSearch::OpenSearch(const ProcedureCall& call, graph::IndexKind kind)
+    : context_(call.query),
+      index_(searched_index(call, kind)),
+      skip_(search_count(call.arguments[4])),
+      limit_(search_count(call.arguments[5])) {}
+
+bool OpenSearch::next(std::vector<graph::Value>* row) {
+  if (rows_ == nullptr) rows_ = unfiltered_rows();
+  return rows_->next(row);
+}
+
+// No index has more entities than there are ids, and the bound keeps multiples of the result from overflowing.
+size_t OpenSearch::wanted() const { return std::min<uint64_t>(skip_ + limit_, graph::kMaxEntityId); }
+
+std::unique_ptr<ProcedureRows> OpenSearch::rows_of(const std::vector<VectorHit>& hits) const {
+  std::vector<std::vector<graph::Value>> rows;
+  for (size_t i = skip_; i < std::min(hits.size(), wanted()); ++i) {
+    QueryContext::tick();
+    rows.push_back({index_.entity == graph::EntityKind::kNode ? graph::Value::node(hits[i].id)
+                                                              : graph::Value::relationship(hits[i].id),
+                    graph::Value::floating(hits[i].score)});
+  }
+  return make_rows(std::move(rows));
+}
 
 void add_search_clause_procedures(ProcedureRegistry& registry, const std::shared_ptr<VectorIndexes>& indexes) {
   const auto add = [&](const char* name, Effects effects, ProcedureFunction call) {
@@ -90,7 +143,7 @@ void add_search_clause_procedures(ProcedureRegistry& registry, const std::shared
                   .inputs = {{"index", "STRING", {}},
                              {"nodes", "BOOLEAN", {}},
                              {"query", "ANY", {}},
-                             {"refinement", "ANY", {}},
+                             {"analyzer", "ANY", {}},
                              {"skip", "ANY", {}},
                              {"limit", "ANY", {}}},
                   .outputs = {{"entity", "ANY"}, {"score", "FLOAT"}},
@@ -99,8 +152,8 @@ void add_search_clause_procedures(ProcedureRegistry& registry, const std::shared
                   .call = std::move(call)});
   };
   add(kVectorSearchProcedure, {Effect::kReadsGraph},
-      [indexes](const ProcedureCall& call) { return search_vector_index(call, indexes.get()); });
-  add(kFulltextSearchProcedure, {Effect::kReadsGraph, Effect::kSearchesText}, search_fulltext_index);
+      [indexes](const ProcedureCall& call) { return open_search<OpenVectorSearch>(call, indexes.get()); });
+  add(kFulltextSearchProcedure, {Effect::kReadsGraph, Effect::kSearchesText}, open_search<OpenTextSearch>);
 }
 
 }  // namespace graft::cypher

@@ -21,9 +21,10 @@ struct IndexCandidate {
   graph::EntityKind entity = graph::EntityKind::kNode;
   std::string label_or_type;
   graph::IndexKind kind = graph::IndexKind::kRange;
-  std::vector<std::string> equal_keys;  // the keys tested for equality, sorted
-  std::string last_key;                 // a key used for a range, ordering, substring or spatial test; may be empty
-  bool other_conditions = false;        // the scan also filtered on predicates that the index would not cover
+  // The keys tested for equality, sorted. For an index with computed keys: its property, and then the inner keys.
+  std::vector<std::string> equal_keys;
+  std::string last_key;           // a key used for a range, ordering, substring or spatial test; may be empty
+  bool other_conditions = false;  // the scan also filtered on predicates that the index would not cover
 
   auto operator<=>(const IndexCandidate&) const = default;
 };

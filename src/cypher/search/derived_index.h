@@ -43,11 +43,13 @@ struct BlockOfVectors {
   std::vector<std::vector<float>> vectors;
 };
 
-// The callbacks through which a search reads its graph version. Both may throw.
+// The callbacks through which a search reads its graph version. Both may throw. They run under the index's lock, so
+// they must be quick.
 struct VectorProbe {
   std::span<const float> query;
-  std::function<bool(uint64_t id)> accepts;                // whether the entity is visible and passes the filter
+  std::function<bool(uint64_t id)> accepts;                // whether the entity may be a hit
   std::function<std::optional<float>(uint64_t id)> score;  // the exact score of the stored vector
+  bool walks = true;  // false: compares the codes of all accepted entities instead of walking the graph
 };
 
 // search() and differences() are thread-safe. All other calls belong to one thread, the builder.

@@ -99,7 +99,7 @@ std::vector<uint64_t> DerivedIndex::search(const IndexedVectors& version, const 
     return rest;
   }
   Search search(*this, probe, nearest);
-  {
+  if (probe.walks) {
     const auto lock = lock_shared();
     const VectorBlocks stale = differences_locked(version);
     if (search.walk_graph(stale)) {

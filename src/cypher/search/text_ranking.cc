@@ -18,6 +18,14 @@ bool ranks_before(const Scored& a, const Scored& b) {
   return key(a.score) != key(b.score) ? key(a.score) > key(b.score) : a.id < b.id;
 }
 
+void keep_best_in_order(std::vector<Scored>* matches, size_t k) {
+  std::ranges::sort(*matches, [](const Scored& a, const Scored& b) {
+    WorkMeter::steps(1);
+    return ranks_before(a, b);
+  });
+  matches->resize(std::min(matches->size(), k));
+}
+
 // `scores` has runs in order of ids, which end at `ends`. Leaves one run, with each id's scores added up from left to
 // right.
 void add_up_runs(Scores* scores, std::vector<size_t> ends) {
@@ -222,11 +230,25 @@ std::vector<Scored> TextRanking::best(size_t k) {
     best.resize(k);
     threshold = best.back().score;
   }
-  std::ranges::sort(best, [](const Scored& a, const Scored& b) {
-    WorkMeter::steps(1);
-    return ranks_before(a, b);
-  });
-  best.resize(std::min(best.size(), k));
+  keep_best_in_order(&best, k);
+  return best;
+}
+
+std::vector<Scored> TextRanking::best_among(std::span<const uint64_t> ids, size_t k) {
+  MemoryAccount held(context_);
+  held.charge(ids.size() * 2 * sizeof(Scored));
+  Scores among, best;
+  for (ScoreList* list : lists_) list->rewind();
+  graph::IdRange window{0, 0};
+  for (const uint64_t end : window_ends_) {
+    window = {window.end, end};
+    WorkMeter::steps(lists_.size());
+    for (ScoreList* list : lists_) list->move_to(window);
+    among.clear();
+    for (; !ids.empty() && ids.front() < end; ids = ids.subspan(1)) among.push_back({ids.front(), 0});
+    if (!among.empty()) score_clause(query_, &among, &best);
+  }
+  keep_best_in_order(&best, k);
   return best;
 }
 

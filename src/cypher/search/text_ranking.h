@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "cypher/runtime/query_context.h"
@@ -39,6 +40,8 @@ class TextRanking {
 
   // The k best matches, best first; equal scores in order of ids. Throws QueryError.
   std::vector<Scored> best(size_t k);
+  // The same among some entities, whose ids ascend.
+  std::vector<Scored> best_among(std::span<const uint64_t> ids, size_t k);
   void copy_blocks();  // copies the postings, so that the index may change afterwards
 
  private:

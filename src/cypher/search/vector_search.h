@@ -8,7 +8,6 @@
 
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/nearest_vectors.h"
-#include "cypher/search/search_filter.h"
 #include "graph/search/search_options.h"
 
 namespace graft::cypher {
@@ -18,9 +17,17 @@ class VectorIndexes;
 // The vector in a statement's value. Throws for one that the index could not hold.
 std::vector<float> query_vector(const graph::Value& value, const graph::IndexDefinition& index);
 
-// The k nearest vectors that pass the filter, the best first. k is above 0. indexes and filter may be null.
+// The k nearest vectors, the best first. k is above 0. indexes may be null.
 std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
-                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k,
-                                       const SearchFilter* filter = nullptr);
+                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k);
+
+// The same among some entities, which must have one of the index's labels or types. The ids ascend.
+std::vector<VectorHit> nearest_vectors_among(QueryContext& context, VectorIndexes* indexes,
+                                             const graph::IndexDefinition& index, std::span<const float> query,
+                                             size_t k, std::span<const uint64_t> ids);
+
+// How many vectors each search has to compare one by one, because the derived index lacks them in this version.
+uint64_t vectors_without_graph(const graph::GraphView& view, const VectorIndexes* indexes,
+                               const graph::IndexDefinition& index);
 
 }  // namespace graft::cypher

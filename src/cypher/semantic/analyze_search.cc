@@ -1,14 +1,14 @@
 // SEARCH becomes a call of an internal procedure (procedures/search_clause.h) in front of its MATCH:
 //
 //   MATCH (n:A) SEARCH n IN (VECTOR INDEX i FOR v WHERE n.k > x LIMIT 5) SCORE AS s WHERE p
-//   CALL search('i', v, [['k', >, x]], 5) YIELD entity AS n, score AS s MATCH (n:A) WHERE p
+//   CALL search('i', v, 5) YIELD entity AS n, score AS s MATCH (n:A) WHERE p
 //
+// The call keeps the inner WHERE for the planner (planner/plan_search.cc).
 // If n is bound already, the call keeps the hit that equals it. OPTIONAL MATCH puts both into OPTIONAL CALL (*) { }.
 
 #include <algorithm>
 
 #include "cypher/procedures/search_clause.h"
-#include "cypher/search/search_filter.h"
 #include "cypher/semantic/analyzer_impl.h"
 
 namespace graft::cypher {
@@ -27,27 +27,6 @@ std::optional<graph::EntityKind> searched_entity(const MatchClause& match) {
   return std::nullopt;
 }
 
-bool is_property_of(const Expr* e, const std::string& variable) {
-  return e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
-         e->children[0]->name == variable;
-}
-
-// reversed: the property is the right operand.
-std::optional<PropertyTest> property_test_of(ExprKind kind, bool reversed) {
-  switch (kind) {
-    case ExprKind::kEqual: return PropertyTest::kEqual;
-    case ExprKind::kNotEqual: return PropertyTest::kNotEqual;
-    case ExprKind::kLess: return reversed ? PropertyTest::kGreater : PropertyTest::kLess;
-    case ExprKind::kLessEqual: return reversed ? PropertyTest::kGreaterEqual : PropertyTest::kLessEqual;
-    case ExprKind::kGreater: return reversed ? PropertyTest::kLess : PropertyTest::kGreater;
-    case ExprKind::kGreaterEqual: return reversed ? PropertyTest::kLessEqual : PropertyTest::kGreaterEqual;
-    case ExprKind::kIn: return reversed ? std::nullopt : std::optional(PropertyTest::kIn);
-    case ExprKind::kIsNull: return PropertyTest::kIsNull;
-    case ExprKind::kIsNotNull: return PropertyTest::kIsNotNull;
-    default: return std::nullopt;
-  }
-}
-
 }  // namespace
 
 Expr* Analyzer::constant(graph::Value value, Position position) {
@@ -56,30 +35,13 @@ Expr* Analyzer::constant(graph::Value value, Position position) {
   return e;
 }
 
-void Analyzer::add_search_tests(Expr* predicate, const std::string& variable, const Scope& scope, Expr* tests) {
-  if (predicate->kind == ExprKind::kAnd) {
-    for (Expr* part : predicate->children) add_search_tests(part, variable, scope, tests);
-    return;
-  }
-  const Position position = predicate->position;
-  const auto add = [&](const Expr* property, PropertyTest test, Expr* value) {
-    plain(value, scope, "SEARCH");
-    tests->children.push_back(make(ExprKind::kList, position,
-                                   {constant(graph::Value::string(property->name), position),
-                                    integer(static_cast<size_t>(test), position), value}));
-  };
-  const bool negated = predicate->kind == ExprKind::kNot;
-  if (const Expr* flag = negated ? predicate->children[0] : predicate; is_property_of(flag, variable))
-    return add(flag, PropertyTest::kEqual, constant(graph::Value::boolean(!negated), position));
-  const std::vector<Expr*>& operands = predicate->children;
-  for (size_t side = 0; side < operands.size(); ++side) {
-    const std::optional<PropertyTest> test = property_test_of(predicate->kind, side == 1);
-    if (test && is_property_of(operands[side], variable))
-      return add(operands[side], *test, operands.size() == 1 ? constant({}, position) : operands[1 - side]);
-  }
-  fail("The filter inside SEARCH must be tests of properties of `" + variable +
-           "` joined by AND: comparisons, IN, IS NULL and IS NOT NULL. Write other predicates in a WHERE behind it",
-       position);
+// The predicate sees the candidate and the variables of earlier clauses.
+void Analyzer::search_predicate(SearchSubclause* search, Scope scope) {
+  const bool nodes = search->entity == graph::EntityKind::kNode;
+  search->candidate = new_slot(search->variable, nodes ? SlotKind::kNode : SlotKind::kRelationship);
+  declare(&scope, search->variable, search->candidate, type_of(nodes ? kNodeMask : kRelationshipMask),
+          search->position);
+  predicate(search->where, scope, "SEARCH");
 }
 
 // outer: without the variable of SEARCH.
@@ -88,20 +50,16 @@ CallProcedureClause* Analyzer::search_call(const SearchSubclause& search, bool n
   Expr* name = search.index_parameter ? search.index_parameter : constant(graph::Value::string(search.index), position);
   plain(name, outer, "SEARCH");
   require(plain(search.query, outer, "SEARCH"), search.fulltext ? kStringMask : kListMask | kVectorMask, search.query);
-  Expr* refinement = search.fulltext ? constant({}, position) : make(ExprKind::kList, position);
-  if (search.where != nullptr) add_search_tests(search.where, search.variable, outer, refinement);
-  if (search.analyzer != nullptr) {
-    refinement = search.analyzer;
-    require(plain(refinement, outer, "SEARCH"), kStringMask, refinement);
-  }
+  Expr* analyzer = search.analyzer != nullptr ? search.analyzer : constant({}, position);
+  if (search.analyzer != nullptr) require(plain(analyzer, outer, "SEARCH"), kStringMask, analyzer);
   page_count(search.skip, "SKIP");
   page_count(search.limit, "LIMIT");
   auto* call = arena_->make<CallProcedureClause>();
   call->position = position;
   call->name = search.fulltext ? kFulltextSearchProcedure : kVectorSearchProcedure;
   call->has_arguments = call->has_yield = true;
-  call->arguments = {name,       constant(graph::Value::boolean(nodes), position), search.query,
-                     refinement, search.skip ? search.skip : integer(0, position), search.limit};
+  call->arguments = {name,     constant(graph::Value::boolean(nodes), position), search.query,
+                     analyzer, search.skip ? search.skip : integer(0, position), search.limit};
   note_effects(*procedures_.find(call->name), *call);
   return call;
 }
@@ -117,6 +75,11 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   Scope outer = before;
   const bool bound = outer.erase(search.variable) != 0;
   CallProcedureClause* call = search_call(search, nodes, outer);
+  c->search->entity = *entity;
+  if (search.where != nullptr) {
+    search_predicate(c->search, outer);
+    call->search = c->search;
+  }
   const Slot hit = new_slot(bound ? "" : search.variable), score = new_slot(search.score);
   call->yields = {{"entity", search.variable, position, hit}, {"score", search.score, position, score}};
   if (bound) {

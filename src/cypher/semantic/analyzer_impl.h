@@ -108,7 +108,7 @@ class Analyzer {
   // ---- SEARCH (analyze_search.cc)
   void append_search(MatchClause* c, Chain* chain);
   CallProcedureClause* search_call(const SearchSubclause& search, bool nodes, const Scope& outer);
-  void add_search_tests(Expr* predicate, const std::string& variable, const Scope& scope, Expr* tests);
+  void search_predicate(SearchSubclause* search, Scope scope);
   Expr* constant(graph::Value value, Position position);
 
   // ---- GROUP BY, and aggregations that are not projected (analyze_grouping.cc)

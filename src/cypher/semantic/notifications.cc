@@ -153,6 +153,8 @@ class Notifier {
         return;
       case ClauseKind::kCallProcedure:
         for (const Expr* e : static_cast<const CallProcedureClause&>(c).arguments) expression(e);
+        if (const SearchSubclause* search = static_cast<const CallProcedureClause&>(c).search)
+          expression(search->where);
         return expression(static_cast<const CallProcedureClause&>(c).where);
       case ClauseKind::kPart:
         for (const Expr* e : static_cast<const PartClause&>(c).arguments) expression(e);

@@ -15,6 +15,16 @@ const CatalogData& whole_catalog(const Catalog& catalog) {
 
 }  // namespace
 
+std::vector<std::string> labels_of(const IndexDefinition& index, const Catalog& catalog) {
+  std::vector<std::string> names;
+  const bool nodes = index.entity == EntityKind::kNode;
+  for (const uint32_t token : index.labels_or_types) {
+    const std::string& name = nodes ? catalog.label_name(token) : catalog.type_name(token);
+    if (nodes ? catalog.label(name) : catalog.type(name)) names.push_back(name);
+  }
+  return names;
+}
+
 std::vector<const IndexDefinition*> indexes_on(const Catalog& catalog, EntityKind entity,
                                                const std::vector<std::string>& labels_or_types) {
   std::vector<uint32_t> tokens;

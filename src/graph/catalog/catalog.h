@@ -12,7 +12,8 @@
 
 namespace graft::graph {
 
-enum class IndexKind : uint8_t { kRange, kText, kPoint, kLookup, kFulltext, kVector };
+// kInnerKey and kItems hold parts of their property: see graph/search/computed_keys.h.
+enum class IndexKind : uint8_t { kRange, kText, kPoint, kLookup, kFulltext, kVector, kInnerKey, kItems };
 enum class IndexState : uint8_t { kPopulating, kOnline, kFailed };
 
 struct IndexDefinition {
@@ -142,6 +143,9 @@ class Catalog {
 // Catalog::indexes_on, by the names of labels or types.
 std::vector<const IndexDefinition*> indexes_on(const Catalog& catalog, EntityKind entity,
                                                const std::vector<std::string>& labels_or_types);
+
+// The names of the index's labels or types, without those that the catalog hides.
+std::vector<std::string> labels_of(const IndexDefinition& index, const Catalog& catalog);
 
 // All unfinished tasks, in a fixed order. Here and below, the catalog must be neither restricted nor recorded.
 std::vector<SchemaTask> schema_tasks(const Catalog& catalog);

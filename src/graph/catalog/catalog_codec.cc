@@ -104,7 +104,7 @@ IndexDefinition decode_index(ByteReader* in) {
   if (id >= kMaxIndexes) in->fail();
   d.id = static_cast<IndexId>(id);
   d.name = in->bytes();
-  d.kind = decode_enum(in, IndexKind::kVector);
+  d.kind = decode_enum(in, IndexKind::kItems);
   d.entity = decode_enum(in, EntityKind::kRelationship);
   d.labels_or_types = decode_numbers(in);
   d.keys = decode_numbers(in);

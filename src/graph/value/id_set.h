@@ -2,6 +2,7 @@
 
 #include <bit>
 #include <cstdint>
+#include <utility>
 
 #include <absl/container/flat_hash_map.h>
 
@@ -12,6 +13,11 @@ namespace graft::graph {
 class IdSet {
  public:
   void insert(uint64_t id) { words_[id / kWordBits] |= bit_of(id); }
+  // Inserts the id, and returns whether it is new.
+  bool add(uint64_t id) {
+    uint64_t& word = words_[id / kWordBits];
+    return (std::exchange(word, word | bit_of(id)) & bit_of(id)) == 0;
+  }
   bool contains(uint64_t id) const {
     const auto word = words_.find(id / kWordBits);
     return word != words_.end() && (word->second & bit_of(id)) != 0;

@@ -13,6 +13,7 @@
 #include "graph/pages/row.h"
 #include "graph/pages/symbol_table.h"
 #include "graph/read/block_sequence.h"
+#include "graph/search/computed_keys.h"
 #include "graph/value/nested_value.h"
 #include "graph/write/indexing/run_merge.h"
 #include "graph/write/maintenance/repack.h"
@@ -192,6 +193,7 @@ void ChangePrefetcher::add_index_keys(EntityRef entity, const Target& target, Tr
     if (run.empty() || index.unique) sought.push_back(entry.substr(0, kMaxTreeKeyBytes));
   };
   for (const IndexDefinition* index : target.indexes) {
+    if (has_computed_keys(index->kind)) continue;
     if (has_tree(*index) && !target.is_created) add_entry(*index, false);
     if (has_tree(*index) && !target.values.empty()) add_entry(*index, true);
   }

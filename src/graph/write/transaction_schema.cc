@@ -11,9 +11,11 @@
 #include "graph/read/pair_unique.h"
 #include "graph/read/proven_rules.h"
 #include "graph/read/stored_format.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/fulltext.h"
 #include "graph/search/search_options.h"
 #include "graph/search/search_terms.h"
+#include "graph/value/nested_value.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/maintenance/expiry.h"
 #include "graph/write/stored_progress.h"
@@ -32,7 +34,8 @@ std::string made_up_name(const char* kind, const std::string& definition) {
 }
 
 bool same_target(const IndexDefinition& a, const IndexDefinition& b) {
-  return a.kind == b.kind && a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys;
+  return a.kind == b.kind && a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys &&
+         inner_path_of(a) == inner_path_of(b);
 }
 
 Status check_shape(const IndexDefinition& definition) {
@@ -42,6 +45,11 @@ Status check_shape(const IndexDefinition& definition) {
     return Error{ErrorCode::kInvalidArgument, "an index needs one label or relationship type, and property keys"};
   if (search_terms_of(definition) != SearchTerms::kAbsent && definition.keys.size() != 1)
     return Error{ErrorCode::kInvalidArgument, "a text or point index has exactly one property"};
+  if (has_computed_keys(definition.kind) &&
+      (definition.keys.size() != 1 || definition.unique || inner_path_of(definition).size() > kMaxStoredDepth)) {
+    return Error{ErrorCode::kInvalidArgument, "an index on items or an inner key has one property and at most " +
+                                                  std::to_string(kMaxStoredDepth) + " inner keys, and is not unique"};
+  }
   if (several && definition.keys.size() > kMaxFulltextFields)
     return Error{ErrorCode::kInvalidArgument,
                  "a full text index may have " + std::to_string(kMaxFulltextFields) + " properties"};

@@ -87,12 +87,15 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   Indexes indexes_of(EntityKind kind, uint64_t id, PropertyKeyId key) const;
   // Whether an existing entity belongs in an index, provided it has the properties.
   bool covers(const IndexDefinition& index, uint64_t id) const;
-  // Index entries. The entity's key, without the id; false when a property is missing or the kind has no tree.
+  // Index entries. The entity's key, without the id; false when a property is missing, or the kind has no tree or
+  // computes its keys.
   bool index_key(const IndexDefinition& index, uint64_t id, IndexKey* key) const;
   // The same, with one property's value given.
   bool index_key_with(const IndexDefinition& index, uint64_t id, PropertyKeyId key, const Value& value,
                       IndexKey* out) const;
   void change_index_entry(const IndexDefinition& index, const IndexKey& key, uint64_t id, bool add);
+  // For an index with computed keys: replaces the entries for one value of its property by those for another.
+  void change_computed_entries(const IndexDefinition& index, uint64_t id, const Value& old, const Value& value);
   // An entity other than `id` with exactly this key, or kNoId.
   uint64_t other_with_key(const IndexDefinition& index, std::string_view key, uint64_t id) const;
   // Full text and vector indexes: adds or removes the entries for a property's value. False: nothing to do, as for a
@@ -195,7 +198,7 @@ Sum128 index_item(IndexId index, std::string_view key_and_id);
 Sum128 index_progress_item(IndexId index, uint64_t next);
 Sum128 system_item(std::string_view key, std::string_view value);
 
-bool has_tree(const IndexDefinition& index);          // entries by value: range, text and point indexes
+bool has_tree(const IndexDefinition& index);          // entries by value: all but lookup, full text and vector indexes
 bool has_search_pages(const IndexDefinition& index);  // full text and vector indexes
 bool has_pages(const IndexDefinition& index);         // either
 

@@ -8,6 +8,7 @@
 #include "graph/pages/index_cursor.h"
 #include "graph/pages/tree_changes.h"
 #include "graph/read/stored_format.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/indexing/run_merge.h"
 #include "graph/write/writer.h"
@@ -32,7 +33,8 @@ bool keeps_search_terms(const GraphWriter& writer, const IndexDefinition& index,
 }  // namespace
 
 bool has_tree(const IndexDefinition& index) {
-  return (index.kind == IndexKind::kRange || index.kind == IndexKind::kText || index.kind == IndexKind::kPoint) &&
+  return (index.kind == IndexKind::kRange || index.kind == IndexKind::kText || index.kind == IndexKind::kPoint ||
+          has_computed_keys(index.kind)) &&
          index.state != IndexState::kFailed;
 }
 
@@ -79,7 +81,7 @@ bool GraphWriter::index_key_with(const IndexDefinition& index, uint64_t id, Prop
                                  IndexKey* out) const {
   out->bytes.clear();
   out->lengths.clear();
-  if (!has_tree(index)) return false;
+  if (!has_tree(index) || has_computed_keys(index.kind)) return false;
   for (PropertyKeyId k : index.keys) {
     Value v = k == key ? value : property(index.entity, id, k);
     if (v.is_null()) return false;
@@ -112,6 +114,20 @@ void GraphWriter::change_index_entry(const IndexDefinition& index, const IndexKe
   if (terms_ != nullptr) terms_->write_index_key(index.id, key.bytes, key.lengths);
 }
 
+void GraphWriter::change_computed_entries(const IndexDefinition& index, uint64_t id, const Value& old,
+                                          const Value& value) {
+  const std::vector<std::string> before = computed_keys(index, old), after = computed_keys(index, value);
+  IndexKey key;
+  for (const bool add : {false, true}) {
+    for (const std::string& bytes : add ? after : before) {
+      if (std::ranges::binary_search(add ? before : after, bytes)) continue;
+      key.bytes = bytes;
+      key.lengths.assign(1, bytes.size());
+      change_index_entry(index, key, id, add);
+    }
+  }
+}
+
 uint64_t GraphWriter::other_with_key(const IndexDefinition& index, std::string_view key, uint64_t id) const {
   graph_.pending->write_index_entries(index.id, key);
   IndexCursor cursor(reader(), index_table(graph_.meta.generation, index.id));
@@ -132,6 +148,10 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
       continue;
     }
     if (!is_built(*this, index, id)) continue;
+    if (has_computed_keys(index.kind)) {
+      change_computed_entries(index, id, old, value);
+      continue;
+    }
     if (keeps_search_terms(*this, index, id) && !identical(old, value)) {
       change_search_entry(index, id, key, old, false);
       change_search_entry(index, id, key, value, true);
@@ -147,7 +167,12 @@ void GraphWriter::update_indexes(EntityKind kind, uint64_t id, PropertyKeyId key
 void GraphWriter::update_label_indexes(NodeId id, LabelId label, bool added) {
   IndexKey key;
   for (const IndexDefinition* index : catalog().lookup().indexes_on(EntityKind::kNode, label)) {
-    if (!has_tree(*index) || !is_built(*this, *index, id) || !index_key(*index, id, &key)) continue;
+    if (!has_tree(*index) || !is_built(*this, *index, id)) continue;
+    if (has_computed_keys(index->kind)) {
+      const Value value = property(EntityKind::kNode, id, index->keys[0]);
+      change_computed_entries(*index, id, added ? Value() : value, added ? value : Value());
+    }
+    if (!index_key(*index, id, &key)) continue;
     change_index_entry(*index, key, id, added);
     if (keeps_search_terms(*this, *index, id))
       change_search_entry(*index, id, index->keys[0], property(EntityKind::kNode, id, index->keys[0]), added);

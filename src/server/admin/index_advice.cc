@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/work_meter.h"
+#include "graph/search/computed_keys.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::server {
@@ -48,6 +49,24 @@ class EntitySample {
     return hashes.size();
   }
 
+  // The keys that the sample would have in an index with computed keys, without the one that does not narrow a seek.
+  size_t distinct_computed_keys(const IndexCandidate& candidate) const {
+    const std::optional<graph::PropertyKeyId> key = view_.catalog().property_key(candidate.equal_keys[0]);
+    if (!key) return 0;
+    graph::IndexDefinition index{.kind = candidate.kind};
+    graph::set_inner_path(std::span(candidate.equal_keys).subspan(1), &index);
+    std::set<uint64_t> hashes;
+    for (const uint64_t id : ids_) {
+      for (const std::string& bytes : graph::computed_keys(index, property(id, *key))) {
+        WorkMeter::steps(bytes.size());
+        hashes.insert(checksum64(bytes));
+      }
+    }
+    std::string irregular;
+    graph::encode_index_key(graph::irregular_key(), &irregular);
+    return hashes.size() - hashes.count(checksum64(irregular));
+  }
+
  private:
   graph::Value property(uint64_t id, graph::PropertyKeyId key) const {
     return entity_ == graph::EntityKind::kNode ? view_.node_property(id, key) : view_.relationship_property(id, key);
@@ -60,6 +79,11 @@ class EntitySample {
 
 // Empty: no index is likely to help.
 std::vector<std::string> advised_keys(const IndexCandidate& candidate, const EntitySample& sample) {
+  if (graph::has_computed_keys(candidate.kind)) {
+    const bool helps =
+        sample.distinct_computed_keys(candidate) >= (candidate.other_conditions ? kFewestDistinctValues : 1);
+    return helps ? candidate.equal_keys : std::vector<std::string>();
+  }
   // An index on a single, nearly unique key serves more statements than a composite index.
   std::pair<size_t, std::string> best;
   for (const std::string& key : candidate.equal_keys) best = std::max(best, {sample.distinct({key}), key});
@@ -71,11 +95,17 @@ std::vector<std::string> advised_keys(const IndexCandidate& candidate, const Ent
   return keys;
 }
 
+std::span<const std::string> inner_path_of(const IndexCandidate& candidate) {
+  if (!graph::has_computed_keys(candidate.kind)) return {};
+  return std::span(candidate.equal_keys).subspan(1);
+}
+
 // Whether an index exists that the planner could use for the candidate, now or once the index is built.
 bool is_indexed(const graph::Catalog& catalog, const IndexCandidate& candidate) {
   return std::ranges::any_of(
       graph::indexes_on(catalog, candidate.entity, {candidate.label_or_type}),
       [&](const graph::IndexDefinition* index) {
+        if (!std::ranges::equal(graph::inner_path_of(*index), inner_path_of(candidate))) return false;
         return index->kind == candidate.kind && std::ranges::all_of(index->keys, [&](graph::PropertyKeyId key) {
                  const std::string& name = catalog.property_key_name(key);
                  return name == candidate.last_key || std::ranges::count(candidate.equal_keys, name) > 0;
@@ -86,10 +116,14 @@ bool is_indexed(const graph::Catalog& catalog, const IndexCandidate& candidate) 
 std::string create_statement(const IndexCandidate& candidate, std::vector<std::string> keys) {
   const bool nodes = candidate.entity == graph::EntityKind::kNode;
   const std::string name = graph::cypher_name(candidate.label_or_type);
-  for (std::string& key : keys) key = (nodes ? "n." : "r.") + graph::cypher_name(key);
+  const char* variable = nodes ? "n." : "r.";
+  for (std::string& key : keys) key = graph::cypher_name(key);
+  const std::string separator = graph::has_computed_keys(candidate.kind) ? "." : std::string(", ") + variable;
+  const std::string properties = fmt::format("{}{}", variable, fmt::join(keys, separator));
   const char* kind = candidate.kind == IndexKind::kText ? "TEXT " : candidate.kind == IndexKind::kPoint ? "POINT " : "";
-  return fmt::format("CREATE {}INDEX IF NOT EXISTS FOR {} ON ({})", kind,
-                     nodes ? "(n:" + name + ")" : "()-[r:" + name + "]-()", fmt::join(keys, ", "));
+  return fmt::format("CREATE {}INDEX IF NOT EXISTS FOR {} ON {}", kind,
+                     nodes ? "(n:" + name + ")" : "()-[r:" + name + "]-()",
+                     candidate.kind == IndexKind::kItems ? "EACH " + properties : "(" + properties + ")");
 }
 
 // Empty: there is no advice.
@@ -102,7 +136,8 @@ std::string advice_for(const graph::GraphView& view, const IndexCandidate& candi
   const EntitySample sample(view, candidate.entity, *token);
   std::vector<std::string> keys = advised_keys(candidate, sample);
   // Neither the scans nor the sample have met a value of a misspelt key. The scans do meet the values of a rare key.
-  if (rows_kept == 0 && !std::ranges::all_of(keys, [&](const std::string& key) { return sample.has_value(key); }))
+  if (rows_kept == 0 && !graph::has_computed_keys(candidate.kind) &&
+      !std::ranges::all_of(keys, [&](const std::string& key) { return sample.has_value(key); }))
     return {};
   return keys.empty() ? std::string() : create_statement(candidate, std::move(keys));
 }

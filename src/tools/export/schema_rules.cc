@@ -67,6 +67,10 @@ class ShownRule {
   }
 
   SchemaRule index() const {
+    if (type() == "ITEM" || type() == "INNER_KEY") {  // only the statement tells a path from a key with a dot
+      const std::string statement = text("createStatement"), head = fmt::format("CREATE INDEX {} ", name());
+      return named("index ", "INDEX", statement.substr(std::min(head.size(), statement.size())));
+    }
     const bool fulltext = type() == "FULLTEXT", vector = type() == "VECTOR";
     std::string on = fulltext ? fmt::format("EACH [{}]", listed(keys())) : fmt::format("({})", listed(keys()));
     if (vector && keys().size() > 1)

@@ -178,6 +178,21 @@ def test_users_see_what_their_rights_allow(server, database, session):
     assert FIND not in str(server.query("CALL db.stats.statements()"))
 
 
+def test_tags_and_inner_keys_get_advice_until_they_have_their_indexes(server, database, session):
+    server.write(f"ALTER DATABASE {database} SET OPTION nestedProperties 'ON'")
+    session.run("MATCH (u:User) SET u.tags = [u.name], u.meta = {a: {b: u.id}}").consume()
+    session.run("CALL db.stats.clear('QUERIES')").consume()
+    for predicate in ("'n1' IN u.tags", "u.meta.a.b = 1", "u.at.x = 1"):  # an index would not help the point
+        session.run(f"MATCH (u:User) WHERE {predicate} RETURN u.id").consume()
+    statements = sorted(advice(session))
+    assert statements == [
+        f"CREATE INDEX IF NOT EXISTS FOR (n:User) ON {key}" for key in ("(n.meta.a.b)", "EACH n.tags")
+    ]
+    for statement in statements:
+        session.run(statement).consume()
+    assert advice(session) == []
+
+
 def test_a_flood_of_statements_leaves_other_databases_theirs(server, session):
     session.run("RETURN 1").consume()
     with server.driver() as driver, driver.session() as flood:

@@ -27,6 +27,7 @@ EXCUSED = {
     "develop/copies.md#snapshots": REPLACES,
     "migrate/from-neo4j.md#a-real-database-called-neo4j": "it is for the time before the application starts",
     "reference/commands.md#create-a-database": "it only creates databases",
+    "develop/retrieval.md#store-chunks": "it fills an empty database, and tests/cli/test_guide.py runs it",
     "develop/databases.md#databases": "it writes to a database that it has just created",
 }
 DELETES_ALL = "cypher/recipes.md#delete-all-data"  # also the other client's data, as its title says

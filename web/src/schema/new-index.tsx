@@ -7,17 +7,21 @@ import { openDialog } from '../ui/overlay';
 import { names } from './names';
 import type { IndexInfo } from './source';
 
-type Kind = 'unique' | 'range' | 'text';
+type Kind = 'unique' | 'range' | 'text' | 'item' | 'inner';
 type Entity = 'NODE' | 'RELATIONSHIP';
 const kinds: { id: Kind; name: string; note: string }[] = [
   { id: 'range', name: 'Range index', note: 'Finds equal values, ranges and beginnings of text.' },
   { id: 'unique', name: 'Unique constraint', note: 'No value occurs twice. Comes with an index.' },
   { id: 'text', name: 'Text index', note: 'For long strings that are searched for parts.' },
+  { id: 'item', name: 'Item index', note: 'Finds the lists that have an item, such as a tag.' },
+  { id: 'inner', name: 'Inner key index', note: 'For a key inside a map. Write its path, such as meta.lang.' },
 ];
 
 const statementFor = (kind: Kind, entity: Entity, token: string, key: string): string => {
   const on = entity === 'NODE' ? `FOR (n:${quoted(token)})` : `FOR ()-[n:${quoted(token)}]-()`;
   if (kind === 'unique') return `CREATE CONSTRAINT ${on} REQUIRE n.${quoted(key)} IS UNIQUE`;
+  if (kind === 'item') return `CREATE INDEX ${on} ON EACH n.${quoted(key)}`;
+  if (kind === 'inner') return `CREATE INDEX ${on} ON (n.${key.split('.').map(quoted).join('.')})`;
   return `CREATE ${kind === 'text' ? 'TEXT ' : ''}INDEX ${on} ON (n.${quoted(key)})`;
 };
 
@@ -47,9 +51,10 @@ const Form = ({ database, indexes, done }: Props) => {
     ...(replaced ? [`DROP INDEX ${quoted(replaced.name)}`] : []),
     statementFor(kind, entity, token, key),
   ];
+  const property = kind === 'inner' ? key.replace(/\..*/, '') : key;
   const unknown = [
     token && !tokens.has(token) && `Nothing has the ${noun} “${token}” yet.`,
-    key && !keys.includes(key) && `Nothing has a property called “${key}” yet.`,
+    property && !keys.includes(property) && `Nothing has a property called “${property}” yet.`,
   ].filter(Boolean);
   const create = async () => {
     try {

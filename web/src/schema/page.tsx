@@ -94,6 +94,8 @@ const kinds: Record<string, string> = {
   RANGE: 'Range index',
   TEXT: 'Text index',
   POINT: 'Point index',
+  ITEM: 'Item index',
+  INNER_KEY: 'Inner key index',
   FULLTEXT: 'Full text',
   VECTOR: 'Vector',
   LOOKUP: 'Lookup',
@@ -127,8 +129,12 @@ const Requirement = ({ rule }: { rule: ConstraintInfo }) => {
 };
 
 const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string, key: string) => {
+  const leadsInside = (rule: ConstraintInfo) =>
+    ['ITEM', 'INNER_KEY'].includes(rule.type) && rule.properties?.[0]?.startsWith(`${key}.`);
   const fits = (rule: ConstraintInfo) =>
-    rule.entityType === entity && rule.labelsOrTypes?.includes(label) && rule.properties?.includes(key);
+    rule.entityType === entity &&
+    rule.labelsOrTypes?.includes(label) &&
+    (rule.properties?.includes(key) || leadsInside(rule));
   const found = [...constraints.filter(fits), ...indexes.filter((index) => fits(index) && !index.owningConstraint)].map(
     (rule) => kindOf(rule.type),
   );

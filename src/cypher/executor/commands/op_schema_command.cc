@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/error_detail.h"
+#include "cypher/access/database_editor.h"
 #include "cypher/executor/commands/graph_type.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -12,6 +13,7 @@
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/schema_text.h"
 #include "graph/catalog/shape_rules.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/search_options.h"
 #include "graph/write/maintenance/expiry.h"
 
@@ -38,7 +40,8 @@ bool has_name_of(const T& existing, const T& wanted) {
 }
 
 bool same_schema(const IndexDefinition& a, const IndexDefinition& b) {
-  return a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys;
+  return a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys &&
+         graph::inner_path_of(a) == graph::inner_path_of(b);
 }
 
 bool is_search(IndexKind kind) { return kind == IndexKind::kFulltext || kind == IndexKind::kVector; }
@@ -191,6 +194,10 @@ class SchemaCommand final : public Operator {
     else check_options(options, definition.kind, what);
     if (!expiry.is_null()) options = Value::map({{std::string(graph::kExpireAfterOption), expiry}});
     if (!options.is_null()) graph::set_options(options, &definition);
+    if (graph::has_computed_keys(definition.kind)) {
+      require_format(context(), graph::kFormatWithComputedKeys, "An index on the items of a list or on an inner key");
+      graph::set_inner_path(command.inner_path, &definition);
+    }
 
     const IndexDefinition* same = nullptr;
     for (const IndexDefinition& other : catalog().indexes())

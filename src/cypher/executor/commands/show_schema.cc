@@ -8,6 +8,7 @@
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/pair_unique.h"
 #include "graph/read/proven_rules.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/search_options.h"
 #include "graph/value/cypher_text.h"
 #include "graph/write/maintenance/expiry.h"
@@ -102,13 +103,21 @@ std::string options_text(const IndexDefinition& index) {
   return out + "}}";
 }
 
+// An inner key is shown with its path, as in meta.source.lang.
+Value indexed_keys(const graph::Catalog& catalog, const IndexDefinition& index) {
+  if (!graph::has_computed_keys(index.kind)) return Value::list(key_names(catalog, index.keys));
+  std::string path = catalog.property_key_name(index.keys[0]);
+  for (const std::string& key : graph::inner_path_of(index)) path += "." + key;
+  return Value::list({row_text(path)});
+}
+
 std::string create_index_text(const graph::Catalog& catalog, const IndexDefinition& index) {
   if (graph::is_pair_unique(index)) {
     return "CALL db.addEdgeIndex(" + graph::to_text(row_text(catalog.type_name(index.labels_or_types[0]))) + ", " +
            graph::to_text(row_text(catalog.property_key_name(index.keys[0]))) + ", false, true)";
   }
-  std::string text =
-      "CREATE " + std::string(index_type_name(index.kind)) + " INDEX " + graph::quoted_name(index.name) + " FOR ";
+  const std::string kind = graph::has_computed_keys(index.kind) ? "" : std::string(index_type_name(index.kind)) + " ";
+  std::string text = "CREATE " + kind + "INDEX " + graph::quoted_name(index.name) + " FOR ";
   if (index.kind == IndexKind::kLookup || index.labels_or_types.empty()) {
     return text + (index.entity == EntityKind::kNode ? "(n) ON EACH labels(n)" : "()-[r]-() ON EACH type(r)");
   }
@@ -117,6 +126,9 @@ std::string create_index_text(const graph::Catalog& catalog, const IndexDefiniti
     names += (names.empty() ? "" : "|") + graph::quoted_name(token_name(catalog, index.entity, token));
   text += index.entity == EntityKind::kNode ? "(n:" + names + ")" : "()-[r:" + names + "]-()";
   std::string properties = properties_text(catalog, index.entity, index.keys);
+  for (const std::string& key : graph::inner_path_of(index))
+    properties.insert(properties.size() - 1, "." + graph::quoted_name(key));
+  if (index.kind == IndexKind::kItems) properties = "EACH " + properties.substr(1, properties.size() - 2);
   if (index.kind == IndexKind::kFulltext) properties = "EACH [" + properties.substr(1, properties.size() - 2) + "]";
   if (index.kind == IndexKind::kVector && index.keys.size() > 1) {
     const std::string filters = properties_text(catalog, index.entity, {index.keys.begin() + 1, index.keys.end()});
@@ -184,7 +196,7 @@ std::vector<Map> show_indexes(QueryContext& context) {
         {"type", row_text(index_type_name(index.kind))},
         {"entityType", row_text(entity_name(index.entity))},
         {"labelsOrTypes", lookup ? Value() : Value::list(token_names(catalog, index.entity, index.labels_or_types))},
-        {"properties", lookup ? Value() : Value::list(key_names(catalog, index.keys))},
+        {"properties", lookup ? Value() : indexed_keys(catalog, index)},
         {"indexProvider", row_text(index_provider_name(index.kind))},
         {"owningConstraint", owning_constraint(catalog, index.id)},
         {"lastRead", use.statements != 0 ? instant_of(use.last) : Value()},

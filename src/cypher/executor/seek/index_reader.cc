@@ -12,6 +12,7 @@
 #include "cypher/functions/operators.h"
 #include "cypher/functions/unicode.h"
 #include "graph/read/equal_seek.h"
+#include "graph/search/computed_keys.h"
 #include "graph/value/nested_value.h"
 
 namespace graft::cypher {
@@ -135,8 +136,29 @@ bool IndexReader::open(const Frame& frame) {
   const bool failed = !error.attempt([&] { may_match = evaluate_keys(frame); });
   if (!defers_errors_) error.throw_if_any();
   if (failed && seek_.fallback.gave_up != kNoSlot) return false;
-  if (may_match) open_entities(failed);
+  reads_candidates_ = !failed && graph::has_computed_keys(seek_.index_kind);
+  if (reads_candidates_) open_candidates(may_match);
+  else if (may_match) open_entities(failed);
   return true;
+}
+
+// The irregular entities come even if no value can match, because the predicate may fail on them.
+void IndexReader::open_candidates(bool may_match) {
+  const Value irregular = graph::irregular_key();
+  cursor_ = context_.view().index_seek(seek_.index, {&irregular, 1});
+  chosen_.assign(choices_.size(), 0);
+  more_ = may_match;
+  returned_ = {};
+}
+
+size_t IndexReader::read_candidates(size_t most, std::vector<uint64_t>* ids) {
+  for (;; open_next_cursor()) {
+    ids->resize(most);
+    const size_t entries = cursor_->next(*ids);
+    ids->resize(entries);
+    std::erase_if(*ids, [&](uint64_t id) { return !returned_.add(id); });
+    if (entries > 0 || !more_) return entries;
+  }
 }
 
 void IndexReader::open_entities(bool failed) {
@@ -263,6 +285,7 @@ bool IndexReader::read_ahead_by_id() {
 }
 
 size_t IndexReader::read(size_t most, std::vector<uint64_t>* ids) {
+  if (reads_candidates_) return read_candidates(most, ids);
   for (size_t entries = 0;; open_next_cursor()) {
     ids->resize(most);
     const bool by_id = !merges_ && read_ahead_by_id();

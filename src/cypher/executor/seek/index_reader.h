@@ -2,6 +2,7 @@
 
 // The entities that a PlanIndexSeek asks for, in the order of its index unless it has `any_order`. Where the index
 // is not exact (a range includes only values that are comparable with its bounds), each entry is checked again.
+// An index with computed keys returns candidates instead, each once, which a filter above has to test.
 
 #include <memory>
 #include <span>
@@ -11,6 +12,7 @@
 
 #include "cypher/expression/evaluator.h"
 #include "cypher/plan/plan.h"
+#include "graph/value/id_set.h"
 
 namespace graft::cypher {
 
@@ -60,6 +62,8 @@ class IndexReader {
   bool index_holds_matches() const;
 
   void open_entities(bool failed);
+  void open_candidates(bool may_match);
+  size_t read_candidates(size_t most, std::vector<uint64_t>* ids);
   void open_runs();
   void advance_run(Run run);
   size_t read_merged(std::span<uint64_t> out);
@@ -97,6 +101,8 @@ class IndexReader {
   std::vector<uint64_t> ahead_;  // entries of cursor_ in the order of their ids
   size_t next_ahead_ = 0;
   bool all_ahead_match_ = false;
+  bool reads_candidates_ = false;
+  graph::IdSet returned_;  // with reads_candidates_
 };
 
 }  // namespace graft::cypher

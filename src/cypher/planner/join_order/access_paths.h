@@ -46,6 +46,8 @@ class AccessPaths {
                     std::vector<LeafChoice>* out) const;
   bool index_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index, const MatchState& state,
                   LeafChoice* leaf) const;
+  bool computed_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index, const MatchState& state,
+                     LeafChoice* leaf) const;
   std::vector<SeekCondition> conditions_of(const QueryGraph& g, const MatchState& state) const;
   bool seek_key(const graph::IndexDefinition& index, KeyConditions* conditions, SeekKey* out) const;
   void add_cursor(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* leaf) const;

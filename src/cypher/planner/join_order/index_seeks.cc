@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/access_paths.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/search_terms.h"
 
 namespace graft::cypher {
@@ -33,7 +35,7 @@ double AccessPaths::sampled_rows(const QueryGraph& g, const LeafChoice& leaf) co
   const bool nodes = index.entity == graph::EntityKind::kNode;
   const double rows =
       *share * static_cast<double>(nodes ? statistics_.node_count(token) : statistics_.relationship_count(token));
-  const bool counted = last == SeekKind::kEqual && index.keys.size() == 1;
+  const bool counted = last == SeekKind::kEqual && index.keys.size() == 1 && !graph::has_computed_keys(index.kind);
   const bool never_met = !counted && *share * kSampledEntities < 1;  // then the sample gives only an upper bound
   return never_met ? std::min(rows, leaf.rows) : rows;
 }
@@ -152,6 +154,24 @@ bool AccessPaths::index_leaf(const QueryGraph& g, Slot entity, const graph::Inde
   return defer_key_errors(g, state, leaf);
 }
 
+// An index with computed keys only finds candidates, so its predicates remain filters.
+bool AccessPaths::computed_leaf(const QueryGraph& g, Slot entity, const graph::IndexDefinition& index,
+                                const MatchState& state, LeafChoice* leaf) const {
+  const std::vector<SeekCondition> all = conditions_of(g, state);
+  const auto known = [&](const Expr* value) { return is_repeatable(value) && value_known(value, entity, g, state); };
+  KeyConditions conditions(all, entity, catalog_.property_key_name(index.keys[0]), known, graph::inner_path_of(index));
+  SeekKey key;
+  const bool seeks = index.kind == graph::IndexKind::kItems ? conditions.by_items(&key)
+                                                            : conditions.by_values(&key) || conditions.by_bounds(&key);
+  if (!seeks) return false;
+  leaf->keys.push_back(std::move(key));
+  for (const SeekCondition& used : conditions.used()) {
+    if (used.predicate >= 0) leaf->narrowed_by.push_back(used.predicate);
+  }
+  estimate_seek(g, leaf);
+  return defer_key_errors(g, state, leaf);
+}
+
 void AccessPaths::index_leaves(const QueryGraph& g, Slot entity, graph::EntityKind kind,
                                const std::vector<std::string>& labels_or_types, const MatchState& state,
                                std::vector<LeafChoice>* out) const {
@@ -160,14 +180,16 @@ void AccessPaths::index_leaves(const QueryGraph& g, Slot entity, graph::EntityKi
     const graph::IndexDefinition& index = *on_name;
     const bool seekable = index.kind == graph::IndexKind::kRange || index.kind == graph::IndexKind::kText ||
                           index.kind == graph::IndexKind::kPoint;
-    if (!seekable || index.state != graph::IndexState::kOnline) continue;
+    const bool computed = graph::has_computed_keys(index.kind);
+    if (!(seekable || computed) || index.state != graph::IndexState::kOnline) continue;
     const std::string& name =
         nodes ? catalog_.label_name(index.labels_or_types[0]) : catalog_.type_name(index.labels_or_types[0]);
     LeafChoice leaf;
     leaf.op = nodes ? PlanOp::kNodeIndexSeek : PlanOp::kRelationshipIndexSeek;
     leaf.node = entity;
     leaf.index = &index;
-    if (!index_leaf(g, entity, index, state, &leaf)) continue;
+    if (!(computed ? computed_leaf(g, entity, index, state, &leaf) : index_leaf(g, entity, index, state, &leaf)))
+      continue;
     for (size_t i = 0; i < g.predicates.size() && nodes; ++i) {  // the index has only nodes with its label
       const Expr* e = g.predicates[i].expression;
       if (e->kind == ExprKind::kHasLabels && e->children[0]->slot == entity &&

@@ -10,6 +10,7 @@
 #include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/query_graph.h"
 #include "cypher/semantic/analyzer.h"
+#include "graph/search/computed_keys.h"
 
 namespace graft::cypher {
 namespace {
@@ -184,6 +185,8 @@ std::vector<Expr*> implied_conditions(Expr* predicate, Arena* arena) {
 }
 
 bool KeyConditions::is_property(const Expr* e) const {
+  for (auto key = inner_path_.rbegin(); key != inner_path_.rend(); ++key, e = e->children[0])
+    if (e->kind != ExprKind::kProperty || e->name != *key) return false;
   return e->kind == ExprKind::kProperty && e->name == key_ && e->children[0]->kind == ExprKind::kVariable &&
          e->children[0]->slot == entity_;
 }
@@ -208,6 +211,32 @@ bool KeyConditions::by_first(ExprKind kind, SeekKind seek, SeekKey* out) {
 bool KeyConditions::by_values(SeekKey* out) {
   const bool equal = by_first(ExprKind::kEqual, SeekKind::kEqual, out);
   return (equal && !used_[0].implied) || by_first(ExprKind::kIn, SeekKind::kIn, out) || equal;
+}
+
+bool KeyConditions::by_items(SeekKey* out) {
+  for (const SeekCondition& condition : conditions_) {
+    const Expr* e = condition.expression;
+    const bool has_item = e->kind == ExprKind::kIn && is_property(e->children[1]) && known_(e->children[0]);
+    if (has_item) *out = {SeekKind::kEqual, e->children[0]};
+    if (!has_item && (e->kind != ExprKind::kAny || !seeks_any_item(e, out))) continue;
+    used_ = {condition};
+    return true;
+  }
+  return false;
+}
+
+// any(x IN values WHERE x IN n.k), any(x IN n.k WHERE x IN values) or any(x IN n.k WHERE x = value)
+bool KeyConditions::seeks_any_item(const Expr* any, SeekKey* out) const {
+  Expr *list = any->children[0], *test = any->children[1];
+  if (!is_one_of(test, {ExprKind::kIn, ExprKind::kEqual})) return false;
+  const auto is_item = [&](const Expr* e) { return e->kind == ExprKind::kVariable && e->slot == any->slot; };
+  const size_t side = test->kind == ExprKind::kEqual && is_item(test->children[1]) ? 1 : 0;
+  Expr* other = test->children[1 - side];
+  if (!is_item(test->children[side]) || !slots_of(other, {any->slot}).empty()) return false;
+  if (test->kind == ExprKind::kIn && is_property(other)) std::swap(list, other);
+  if (!is_property(list) || !known_(other)) return false;
+  *out = {test->kind == ExprKind::kIn ? SeekKind::kIn : SeekKind::kEqual, other};
+  return true;
 }
 
 bool KeyConditions::by_substring(SeekKey* out) {
@@ -377,6 +406,7 @@ void set_index(const graph::IndexDefinition& index, const graph::Catalog& catalo
   seek->unique = index.unique;
   seek->index_name = index.name;
   seek->index_kind = index.kind;
+  seek->inner_path = graph::inner_path_of(index);
   const uint32_t token = index.labels_or_types[0];
   seek->label_or_type = {
       index.entity == graph::EntityKind::kNode ? catalog.label_name(token) : catalog.type_name(token), token};

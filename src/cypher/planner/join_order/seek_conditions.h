@@ -23,16 +23,22 @@ struct SeekCondition {
 
 class KeyConditions {
  public:
-  // known: whether a value is known before the entity is found.
+  // known: whether a value is known before the entity is found. With `inner_path`, the conditions are those on the
+  // value at these keys inside the property.
   KeyConditions(const std::vector<SeekCondition>& conditions, Slot entity, std::string key,
-                std::function<bool(const Expr*)> known)
-      : conditions_(conditions), entity_(entity), key_(std::move(key)), known_(std::move(known)) {}
+                std::function<bool(const Expr*)> known, std::vector<std::string> inner_path = {})
+      : conditions_(conditions),
+        entity_(entity),
+        key_(std::move(key)),
+        inner_path_(std::move(inner_path)),
+        known_(std::move(known)) {}
 
   // Each by_*() returns false if no condition fits. Otherwise used() lists the conditions that the seek covers.
   bool by_values(SeekKey* out);      // = and IN
   bool by_bounds(SeekKey* out);      // <, > and STARTS WITH
   bool by_existence(SeekKey* out);   // IS NOT NULL, as written
   bool by_substring(SeekKey* out);   // CONTAINS and ENDS WITH
+  bool by_items(SeekKey* out);       // `value IN property`, and any() over such tests
   bool by_area(SeekKey* out) const;  // point.withinBBox() and point.distance(), which still need their filter
   const std::vector<SeekCondition>& used() const { return used_; }
   // Whether only an entity with the property can pass.
@@ -49,11 +55,13 @@ class KeyConditions {
   bool demands_property(const Expr* e) const;
   // The value if the condition is `property kind value`, or its mirror image. Else null.
   Expr* operand(const SeekCondition& condition, ExprKind kind) const;
+  bool seeks_any_item(const Expr* any, SeekKey* out) const;
   bool by_first(ExprKind kind, SeekKind seek, SeekKey* out);
 
   const std::vector<SeekCondition>& conditions_;
   const Slot entity_;
   const std::string key_;
+  const std::vector<std::string> inner_path_;
   const std::function<bool(const Expr*)> known_;
   std::vector<SeekCondition> used_;
 };

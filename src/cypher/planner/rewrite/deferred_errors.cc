@@ -69,6 +69,12 @@ void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft) {
   if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);
 }
 
+std::vector<Expr*> defer_all_errors(const PlanNode* top, const std::vector<SlotInfo>& slots) {
+  EarlyPredicates all(nullptr, slots);
+  all.visit(top);
+  return all.found();
+}
+
 void add_recheck(PlanLink* top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft) {
   auto* filter = draft->node<PlanFilter>();
   filter->predicates = {make_expr(ExprKind::kRecheck, std::move(predicates), draft->arena())};

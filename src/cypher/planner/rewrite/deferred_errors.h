@@ -21,6 +21,9 @@ namespace graft::cypher {
 // clause. Puts a recheck at *top if one is needed.
 void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft);
 
+// Makes all predicates from `top` down defer their errors, and returns those. The caller has to recheck them.
+std::vector<Expr*> defer_all_errors(const PlanNode* top, const std::vector<SlotInfo>& slots);
+
 // Puts a recheck above *top. listing: its plan, or null.
 void add_recheck(PlanLink* top, std::vector<Expr*> predicates, PlanNode* listing, PlanDraft* draft);
 

@@ -10,6 +10,7 @@
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
+#include "cypher/plan/search_subplans.h"
 #include "cypher/planner/rewrite/index_extremes.h"
 #include "cypher/planner/rewrite/path_summaries.h"
 #include "cypher/planner/rewrite/proved_labels.h"
@@ -147,6 +148,7 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
 }
 
 void PlanRewriter::rewrite_expressions(PlanNode* n) {
+  const SearchSubplans* search = n->op == PlanOp::kProcedureCall ? static_cast<PlanProcedureCall*>(n)->search : nullptr;
   const std::function<void(Expr*)> visit = [&](Expr* e) {
     for (Expr* child : e->children) {
       if (child && child->kind == ExprKind::kCountSubquery && is_value_test(e)) compared_counts_.insert(child);
@@ -154,6 +156,7 @@ void PlanRewriter::rewrite_expressions(PlanNode* n) {
     }
     if (!e->plan || e->kind == ExprKind::kRecheck || !rewritten_.insert(e).second) return;
     rewrite_subquery(e);
+    if (search != nullptr && (e == search->listing || e == search->test)) return;  // a cache would read them ahead
     // Without arguments, or for a degree, the evaluator needs no cache.
     const bool one_step =
         e->plan->left != nullptr && e->plan->left->op == PlanOp::kArgument && e->plan->op != PlanOp::kPathSearch;

@@ -7,6 +7,7 @@
 #include "graph/read/pair_unique.h"
 #include "graph/read/stored_format.h"
 #include "graph/read/unrecorded_counts.h"
+#include "graph/search/computed_keys.h"
 #include "graph/search/search_terms.h"
 #include "graph/write/counter_limits.h"
 #include "graph/write/indexing/constraint_text.h"
@@ -61,6 +62,11 @@ Status IndexBuilder::index_existing(const IndexDefinition& index, uint64_t id, u
       if (writer_.change_search_entry(index, id, key, writer_.property(index.entity, id, key), true)) added(key);
   }
   if (!has_tree(index) || backfills) return {};
+  if (has_computed_keys(index.kind)) {
+    writer_.change_computed_entries(index, id, Value(), writer_.property(index.entity, id, index.keys[0]));
+    added(kNoToken);
+    return {};
+  }
   IndexKey& key = key_;
   if (!writer_.index_key(index, id, &key)) {
     if (key.lengths.size() < index.keys.size()) return {};
@@ -95,10 +101,11 @@ Status IndexBuilder::build_range(const IndexDefinition& index, uint64_t max_enti
 }
 
 // A build that has begun without runs also ends without them. The check of a pair-unique index needs all entries of a
-// value in their final place.
+// value in their final place, and runs expect one entry for each entity.
 bool IndexBuilder::begins_sorted_build(const IndexDefinition& index) const {
   return index.state == IndexState::kPopulating && has_tree(index) && !is_pair_unique(index) &&
-         writer_.index_progress(index.id) == 0 && writer_.may_write(kFormatWithSortedBuilds) &&
+         !has_computed_keys(index.kind) && writer_.index_progress(index.id) == 0 &&
+         writer_.may_write(kFormatWithSortedBuilds) &&
          entities_to_visit(index.entity, index.labels_or_types) > sorted_build_limits.min_entities;
 }
 
@@ -282,6 +289,8 @@ void IndexBuilder::undo_entry(const UndoRecord& r) {
     writer_.change_search_entry(*index, r.id, property, writer_.property(index->entity, r.id, property), false);
     return;
   }
+  if (has_computed_keys(index->kind))
+    writer_.change_computed_entries(*index, r.id, writer_.property(index->entity, r.id, index->keys[0]), Value());
   if (writer_.index_key(*index, r.id, &key)) writer_.change_index_entry(*index, key, r.id, false);
 }
 

@@ -15,7 +15,7 @@ namespace graft::graph {
 
 // Whether the cost of indexing a value grows with its length.
 inline bool splits_text(const IndexDefinition& index) {
-  return index.kind == IndexKind::kFulltext || index.kind == IndexKind::kText;
+  return index.kind == IndexKind::kFulltext || index.kind == IndexKind::kText || index.kind == IndexKind::kItems;
 }
 
 // Fills indexes from existing entities, at once or in slices. A build's progress is stored in the graph, so every

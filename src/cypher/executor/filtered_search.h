@@ -1,0 +1,69 @@
+#pragma once
+
+// Applies the WHERE inside SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits it
+// takes turns between two ways to the answer, with n = 4k at first and four times as much in each further round:
+//
+//   1. List the entities that pass, within a budget that grows with n. If the listing ends, rank those entities.
+//   2. Test the n best hits of the whole index. If k of them pass, or the index has no more, they are the answer.
+//
+// Once the index would be slow to find n hits, the listing runs to its end. No estimate is involved, and the predicate
+// never runs while the index is being read.
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "cypher/executor/executor.h"
+#include "cypher/plan/search_subplans.h"
+#include "cypher/procedures/search_clause.h"
+#include "graph/value/id_set.h"
+
+namespace graft::cypher {
+
+class FilteredSearch {
+ public:
+  FilteredSearch(Executor& executor, const PlanProcedureCall& call);
+
+  // The rows of the search for one input row. `outer` is the argument of the calling operator.
+  std::unique_ptr<ProcedureRows> run(OpenSearch& search, const Argument& row, const Argument& outer);
+
+ private:
+  using Hits = std::vector<VectorHit>;
+
+  void start(const OpenSearch& search, const Argument& row);
+  Hits find(OpenSearch& search, const Argument& outer);
+
+  // Returns whether the listing has ended.
+  bool list_some(uint64_t most_ids, uint64_t most_work);
+  void list_all(const Argument& outer);
+  void add_listed(const Batch& batch);
+  Hits best_listed(OpenSearch& search);
+
+  // The first k hits that pass, or all that do.
+  Hits passing(const Hits& hits, size_t k);
+  void test(std::span<const VectorHit> hits);
+  void recheck(const Hits& hits);
+
+  uint64_t candidate_in(const Batch& batch, uint32_t row) const;
+  graph::Value entity(uint64_t id) const;
+
+  Executor& executor_;
+  const PlanProcedureCall& call_;
+  const SearchSubplans& plans_;
+  std::unique_ptr<Operator> listing_, test_;
+  std::vector<EvaluatorPtr> rechecked_;
+  Batch listing_row_, test_row_;
+
+  // The state of one run.
+  bool nodes_ = true;
+  bool is_listing_open_ = false;
+  std::vector<uint64_t> listed_;  // distinct
+  graph::IdSet is_listed_, is_tested_, has_passed_;
+  MemoryAccount memory_;
+};
+
+// For PROFILE: adds to the details which of the two ways has answered.
+void describe_search_outcome(const OperatorCounters& counters, PlanDescription* description);
+
+}  // namespace graft::cypher
