@@ -12,6 +12,10 @@ namespace {
 constexpr size_t kSearchRoundGrowth = 4;
 constexpr uint64_t kWorkPerListedId = 4;  // database hits that take about as long as scoring one entity
 
+// A walk's recall falls towards the end of its hits. This keeps the margin that a search without a filter has: eight
+// candidates for each rank, where a walk for n hits may examine 2n candidates, or 256 (search/derived_index_search.cc).
+size_t reliable_hits(size_t n) { return std::max(n / 4, std::min<size_t>(n, 32)); }
+
 }  // namespace
 
 FilteredSearch::FilteredSearch(Executor& executor, const PlanProcedureCall& call)
@@ -61,9 +65,11 @@ FilteredSearch::Hits FilteredSearch::find(OpenSearch& search, const Argument& ou
   for (size_t n = search.depth_for(kSearchRoundGrowth * k); n != 0; n = search.depth_for(kSearchRoundGrowth * n)) {
     const uint64_t most_ids = plans_.listed_per_hit == 0 ? 0 : plans_.listed_per_hit * n + scanned;
     if (list_some(most_ids, kWorkPerListedId * most_ids)) return best_listed(search);
-    const Hits best = search.best(n);
+    Hits best = search.best(n);
+    const bool has_more = best.size() == n;
+    if (has_more && search.index().kind == graph::IndexKind::kVector) best.resize(reliable_hits(n));
     Hits hits = passing(best, k);
-    if (hits.size() < k && best.size() == n) continue;
+    if (hits.size() < k && has_more) continue;
     if (executor_.profiling()) ++executor_.counters(call_).by_testing;
     return hits;
   }
@@ -104,7 +110,7 @@ void FilteredSearch::list_all(const Argument& outer) {
 }
 
 void FilteredSearch::add_listed(const Batch& batch) {
-  memory_.charge(batch.count() * 2 * sizeof(uint64_t));
+  memory_.charge(2 * sizeof(uint64_t) * batch.count());
   for (const uint32_t row : batch.rows()) {
     const uint64_t id = candidate_in(batch, row);
     if (is_listed_.add(id)) listed_.push_back(id);

@@ -5,6 +5,7 @@
 //
 //   1. List the entities that pass, within a budget that grows with n. If the listing ends, rank those entities.
 //   2. Test the n best hits of the whole index. If k of them pass, or the index has no more, they are the answer.
+//      Of approximate hits only the early ones count.
 //
 // Once the index would be slow to find n hits, the listing runs to its end. No estimate is involved, and the predicate
 // never runs while the index is being read.

@@ -74,9 +74,10 @@ class SearchLaw : public ::testing::Test {
              "CREATE FULLTEXT INDEX words FOR (c:A|B) ON EACH [c.s]",
              "CREATE FULLTEXT INDEX linkWords FOR ()-[c:R]-() ON EACH [c.s]",
              "UNWIND range(0, 3) AS i CREATE (:User {id: i})",
-             "UNWIND range(0, 99) AS i MATCH (u:User {id: CASE WHEN i < 2 THEN 0 WHEN i < 40 THEN 1 ELSE 2 END}) "
-             "CREATE (u)-[:READS]->(:Doc {id: i})"})
+             })
       run(text);
+    run("UNWIND range(0, 99) AS i MATCH (u:User {id: CASE WHEN i < 2 THEN 0 WHEN i < 40 THEN 1 ELSE 2 END}) "
+        "CREATE (u)-[:READS]->(:Doc {id: i})");
     create_entities(1500);
   }
 
