@@ -50,6 +50,8 @@ class StoreImpl final : public Store {
   static bool is_damaged(const VersionRef& version) { return static_cast<const PageFile*>(version.file_)->failed(); }
   // See sizes.h.
   static TreeSize table_size(const PageReader& pages, TableId table, CountBudget* budget);
+  static const Root& root_of(const PageReader& pages) { return *pages.root_; }
+  static const FileMap& file_of(const PageReader& pages) { return *pages.file_; }
   static uint64_t checkpoint_bytes(const VersionRef& version) { return version.version_->set->heap().dirty_bytes(); }
 
  private:

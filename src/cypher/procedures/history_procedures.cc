@@ -39,9 +39,7 @@ class CommitRows final : public ProcedureRows {
       throw_error(graph::damaged_history());
     const graph::Fragment& commit = history_.fragment();
     const graph::CommitAuthor author = graph::decode_origin(summary.origin, commit.time_us).author;
-    const bool shown = caller_.rights == nullptr || is_caller(author.user, author.identity_hash) ||
-                       is_caller(author.impersonator, author.impersonator_hash) ||
-                       caller_.rights->allows(graph::PrivilegeAction::kShowTransaction, author.user);
+    const bool shown = may_see_author(caller_, author);
     *row = {history_number(commit.tx), graph::time_value(commit.time_us), shown ? Value::string(author.user) : Value(),
             shown ? graph::metadata_value(author) : Value()};
     std::ranges::move(counts_row(summary.counts, {kNodeCreated, kNodeUpdated, kNodeDeleted, kRelationshipCreated,
@@ -55,10 +53,6 @@ class CommitRows final : public ProcedureRows {
   }
 
  private:
-  bool is_caller(const std::string& name, uint64_t identity_hash) const {
-    return identity_hash == 0 ? name == caller_.user : identity_hash == checksum64(caller_.rights->identity());
-  }
-
   const ProcedureContext caller_;
   const graph::GraphView view_;  // a copy, since CALL { } IN TRANSACTIONS moves on to other versions
   graph::HistoryCursor history_;
@@ -95,8 +89,8 @@ void add_history_procedures(ProcedureRegistry& registry) {
   registry.add_reading(
       "db.history", {{"before", "INTEGER?", Value()}}, std::move(commit),
       "The commits that can be undone, newest first; with `before`, only those with lower txIds. The batches of a "
-      "statement have the txId of the first batch as their statementId. undoneTxId is the batch that a commit of "
-      "db.undo.statement has reversed.",
+      "statement have the txId of the first batch as their statementId. undoneTxId is the commit that a commit of "
+      "db.undo.commits or db.undo.statement has reversed.",
       [](const ProcedureCall& call) { return std::make_unique<CommitRows>(call); });
   registry.add_reading("db.history.window", {},
                        {{"earliestTxId", "INTEGER"},
@@ -111,6 +105,7 @@ void add_history_procedures(ProcedureRegistry& registry) {
                 .admin = true,
                 .description = "Forgets the whole history: the past can no longer be read, undone or streamed.",
                 .call = purge_history});
+  add_difference_procedures(registry);
 }
 
 }  // namespace graft::cypher

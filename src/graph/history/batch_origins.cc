@@ -5,10 +5,10 @@
 
 namespace graft::graph {
 
-Result<RecordedBatch> read_batch(HistoryCursor& history, TxId tx) {
+Result<RecordedCommit> read_commit(HistoryCursor& history, TxId tx) {
   CommitSummary summary;
   if (!history.seek(tx) || !open_fragment(history.fragment(), &summary)) return damaged_history();
-  return RecordedBatch{decode_origin(summary.origin, 0).author.batch, summary.events()};
+  return RecordedCommit{decode_origin(summary.origin, 0).author, summary.events(), !summary.schema_changes.empty()};
 }
 
 Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version) {
@@ -18,8 +18,8 @@ Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version
   const TxId searched_tx = std::exchange(searched_tx_, state.last_tx);
   if (!std::exchange(has_changes_, false)) return origin_;
   for (TxId tx = std::max(searched_tx, state.base_tx) + 1; tx <= state.last_tx; ++tx) {
-    GRAFT_TRY_ASSIGN(const RecordedBatch batch, read_batch(history, tx));
-    if (batch.origin.token != origin_.token) continue;
+    GRAFT_TRY_ASSIGN(const RecordedCommit commit, read_commit(history, tx));
+    if (commit.author.batch.token != origin_.token) continue;
     origin_.first_tx = tx;
     return origin_;
   }

@@ -9,12 +9,13 @@
 
 namespace graft::graph {
 
-struct RecordedBatch {
-  BatchOrigin origin;
+struct RecordedCommit {
+  CommitAuthor author;
   uint64_t events = 0;
+  bool changed_schema = false;
 };
 // Reads commit `tx`, which must be in the window.
-Result<RecordedBatch> read_batch(HistoryCursor& history, TxId tx);
+Result<RecordedCommit> read_commit(HistoryCursor& history, TxId tx);
 
 // Gives each batch of a running statement its origin. A commit gets its txId only on the lane, so the statement learns
 // the txId of its first batch from the history.

@@ -1,8 +1,8 @@
 #pragma once
 
 // Summarises what a range of commits did to some watched entities. An undo learns from that summary which state an
-// earlier commit had left, and which later commit is in the way. The range can grow at both ends, so the batches of a
-// statement share one summary while they are undone, newest first.
+// earlier commit had left, and which later commit is in the way. The range can grow at both ends, so the commits of a
+// selection share one summary while they are undone, newest first.
 
 #include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
@@ -21,6 +21,7 @@ struct WatchedEntities {
   EntitySet changed;
   IdSet created_nodes, deleted_nodes;
   IdSet ends;  // of the relationships that the commits deleted; only their existence matters
+  Status add_event(const EncodedEvent& encoded);
   Status add_commit(const storage::PageReader& history, TxId tx);
 };
 
@@ -46,10 +47,13 @@ class LaterEvents {
   // `tx` is either later or earlier than all commits that have been added.
   enum class End : uint8_t { kLatest, kEarliest };
   Status add(const EncodedEvent& encoded, TxId tx, End end);
+  void add_update(const Event& event, TxId tx, End end);
 
   const Changes& of(EntityRef entity) const;
 
  private:
+  static void note_values(const Event& event, TxId tx, End end, Changes* changes);
+
   const WatchedEntities& watched_;
   absl::flat_hash_map<EntityRef, Changes> changes_;
 };

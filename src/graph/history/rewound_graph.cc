@@ -52,16 +52,16 @@ std::vector<LabelId> RewoundGraph::labels(const GraphView& view, NodeId node) co
   return all;
 }
 
-RelationshipRecord RewoundGraph::relationship(const GraphView& view, RelationshipId id) const {
-  const LaterEvents::Changes& changes = undone_.of(EntityRef::relationship(id));
-  return changes.complete ? changes.relationship : view.relationship(id);
+EntityState RewoundGraph::entity_state(const GraphView& view, EntityRef entity) const {
+  if (!exists(view, entity)) return {};
+  if (entity.is_node()) return {true, labels(view, entity.id()), properties(view, entity), {}};
+  const LaterEvents::Changes& changes = undone_.of(entity);
+  return {true, {}, properties(view, entity), changes.complete ? changes.relationship : view.relationship(entity.id())};
 }
 
 std::optional<RelationshipId> RewoundGraph::find_attached(const GraphView& view, NodeId node,
-                                                          const EntitySet& ignored) const {
-  const auto counts = [&](RelationshipId id) {
-    return !ignored.contains(EntityRef::relationship(id)) && !deleted_relationships_.contains(id);
-  };
+                                                          absl::FunctionRef<bool(RelationshipId)> is_ignored) const {
+  const auto counts = [&](RelationshipId id) { return !is_ignored(id) && !deleted_relationships_.contains(id); };
   NeighbourCursor cursor;
   NeighbourRun run;
   view.expand(node, Direction::kBoth, {}, &cursor);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "graph/catalog/catalog_data.h"
+#include "graph/history/commit_selection.h"
 #include "graph/history/event_values.h"
 #include "graph/value/element_id.h"
 
@@ -131,12 +132,7 @@ bool Selector::Identity::matches(uint64_t entity, const EntityIdentity& identity
 bool Selector::matches(const CommitAuthor& author) const {
   if (executing_user_ && *executing_user_ != author.user) return false;
   if (authenticated_user_ && *authenticated_user_ != author.authenticated_user()) return false;
-  if (metadata_.empty()) return true;
-  const Value metadata = metadata_value(author);
-  return absl::c_all_of(metadata_, [&](const auto& wanted) {
-    const Value* found = metadata.find(wanted.first);
-    return found != nullptr && equivalent(*found, wanted.second);
-  });
+  return has_metadata(author, metadata_);
 }
 
 bool Selector::matches(const EncodedEvent& event) const {

@@ -5,6 +5,7 @@
 
 #include "graph/catalog/catalog_data.h"
 #include "graph/history/change_stream.h"
+#include "graph/history/difference.h"
 #include "graph/history/event_values.h"
 #include "graph/history/history_writer.h"
 #include "graph/history/moment.h"
@@ -66,7 +67,7 @@ struct Members {
   std::string undo(TxId tx) {
     std::string refusal;
     commit([&](GraphTransaction& t) {
-      const Result<UndoPlan> plan = UndoPlan::make(t.view(), tx, now_us);
+      Result<UndoPlan> plan = UndoPlan::make(t.view(), tx, now_us);
       const Result<EventCounts> done = plan.ok() ? plan->apply(t, 0) : plan.error();
       if (!done.ok()) refusal = done.error().message;
     });
@@ -246,6 +247,46 @@ TEST(History, RandomCommitsAgreeWithTheStatesRecordedThen) {
     for (TxId tx = m.state().last_tx; tx > states.size() - 15; --tx) {
       ASSERT_EQ(m.undo(tx), "");
       ASSERT_EQ(data_sums(m.leader.view()), states[tx - 1]);
+    }
+  }
+}
+
+using MirroredGraph = std::map<std::string, Mirror::Facts>;
+
+void apply_difference(const GraphView& view, const EntityDifference& row, MirroredGraph* graph) {
+  const std::string id = element_id_of(view, row.entity);
+  ASSERT_EQ(graph->contains(id), !row.before.is_null()) << id;
+  ASSERT_EQ((*graph)[id], Mirror::facts_of(row.before)) << id;
+  ASSERT_TRUE(row.before.is_null() != row.after.is_null() || (*graph)[id] != Mirror::facts_of(row.after)) << id;
+  if (row.after.is_null()) graph->erase(id);
+  else (*graph)[id] = Mirror::facts_of(row.after);
+}
+
+// A pinned version stands for a snapshot, since it shares its pages with the present in the same way.
+TEST(History, TheDifferenceOfTwoStatesTurnsTheFirstIntoTheSecond) {
+  for (unsigned seed = 0; seed < 10; ++seed) {
+    SCOPED_TRACE(seed);
+    Members m;
+    m.options.keep_seconds = 20;  // the first versions outlive their commits
+    RandomWriter random(seed);
+    m.commit(RandomWriter::define);
+    std::vector<GraphView> versions;
+    for (int round = 0; round < 40; ++round) {
+      m.commit([&](GraphTransaction& t) { random.write(t, 1 + random.below(round % 10 == 0 ? 300 : 10)); });
+      if (random.below(4) == 0) m.undo(m.state().last_tx - random.below(2));
+      versions.push_back(m.leader.view());
+    }
+    const GraphView present = m.leader.view();
+    const auto as_state = [&](const GraphView& version) {
+      const TxId tx = read_history_state(version.reader()).last_tx;
+      return tx < m.state().base_tx || random.below(4) == 0 ? DatabaseState{version} : DatabaseState{std::nullopt, tx};
+    };
+    for (int pair = 0; pair < 40; ++pair) {
+      const GraphView &from = versions[random.below(versions.size())], &to = versions[random.below(versions.size())];
+      const auto difference = Difference::make(present, as_state(from), as_state(to), random.below(20'000)).value();
+      MirroredGraph graph = Mirror::of(from);
+      for (EntityDifference row; difference->next(&row).value();) apply_difference(present, row, &graph);
+      ASSERT_EQ(graph, Mirror::of(to)) << pair;
     }
   }
 }

@@ -6,8 +6,10 @@
 #include <absl/algorithm/container.h>
 #include <fmt/format.h>
 
+#include "base/checksum.h"
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
+#include "graph/history/commit_selection.h"
 #include "graph/history/event_values.h"
 #include "graph/history/time_limit.h"
 #include "graph/read/pair_unique.h"
@@ -41,18 +43,13 @@ Status restore_update(GraphMutations& transaction, const Event& event) {
   return {};
 }
 
-}  // namespace
-
-Status check_in_window(const HistoryState& state, int64_t tx) {
-  if (tx > 0 && static_cast<TxId>(tx) > state.base_tx && static_cast<TxId>(tx) <= state.last_tx) return {};
-  const std::string window =
-      state.base_tx == state.last_tx
-          ? "The history holds no commit."
-          : fmt::format("The history holds the commits {} to {}: see db.history().", state.base_tx + 1, state.last_tx);
-  const bool existed = tx > 0 && static_cast<TxId>(tx) <= state.last_tx;
-  return Error{ErrorCode::kArgument, existed ? fmt::format("Commit {} has left the history's window. {}", tx, window)
-                                             : fmt::format("There is no commit {}. {}", tx, window)};
+uint64_t hash_of_property(const Value& value) {
+  std::string bytes;
+  encode_value(value, &bytes);
+  return checksum64(bytes);
 }
+
+}  // namespace
 
 Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us) {
   GRAFT_TRY(check_in_window(readable_history(view, now_us), static_cast<int64_t>(tx)));
@@ -73,7 +70,10 @@ Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us)
 
 Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope) {
   UndoPlan plan(view, tx, std::move(scope));
-  GRAFT_TRY(plan.own_.add_commit(plan.scope_->history->start(), tx));
+  GRAFT_TRY(for_each_recorded_event(plan.scope_->history->start(), tx - 1, tx, [&](const EncodedEvent& event, TxId) {
+    ++plan.event_counts_[static_cast<size_t>(event.type)];
+    return plan.own_.add_event(event);
+  }));
   return plan;
 }
 
@@ -109,8 +109,11 @@ std::optional<UndoConflict> UndoPlan::conflict_of_creation(const Event& event) c
     if (auto found = label_conflict(node, label)) return found;
   for (const auto& [label, overwritten] : changes.labels)
     if (auto found = label_conflict(node, label)) return found;
-  const std::optional<RelationshipId> attached = state().find_attached(*view_, node, own_.changed);
+  const std::optional<RelationshipId> attached = state().find_attached(*view_, node, [&](RelationshipId id) {
+    return own_.changed.contains(EntityRef::relationship(id)) && !kept_relationships_.contains(id);
+  });
   if (!attached) return std::nullopt;
+  if (const auto kept = kept_relationships_.find(*attached); kept != kept_relationships_.end()) return kept->second;
   return in_the_way(creator_of(*attached),
                     fmt::format("attached {} to {}, which the undo would delete",
                                 name_of(EntityRef::relationship(*attached)), name_of(event.entity)));
@@ -162,6 +165,16 @@ std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label)
                                 name_of(EntityRef::node(node))));
 }
 
+std::optional<Event> UndoPlan::remainder_of(const Event& event) const {
+  if (event.operation != Operation::kUpdate || !exists(event.entity)) return std::nullopt;
+  Event rest = event;
+  std::erase_if(rest.before, [&](const auto& old) { return property_conflict(event.entity, old.first).has_value(); });
+  for (std::vector<LabelId>* labels : {&rest.labels_removed, &rest.labels_added})
+    std::erase_if(*labels, [&](LabelId label) { return label_conflict(event.entity.id(), label).has_value(); });
+  if (rest.before.empty() && rest.labels_removed.empty() && rest.labels_added.empty()) return std::nullopt;
+  return rest;
+}
+
 UndoConflict UndoPlan::in_the_way(TxId tx, const std::string& what) const {
   if (tx == 0) return {0, fmt::format("Commit {} cannot be undone: this transaction has {}.", tx_, what)};
   return {tx, fmt::format("Commit {} cannot be undone: commit {} has {}. Undo that one first, or read the old data AT "
@@ -172,41 +185,43 @@ UndoConflict UndoPlan::in_the_way(TxId tx, const std::string& what) const {
 TxId UndoPlan::writer_of(EntityRef entity, PropertyKeyId key) const {
   const auto& changed = later(entity).properties.at(key);
   if (changed.first == changed.last) return changed.first;
-  if (!writers_) {
-    writers_.emplace();
-    Event event;
-    // The next change of a property holds the value that a commit has written. The summary has decoded these events.
-    std::ignore = scope_->history->for_each_event(tx_, [&](const EncodedEvent& encoded, TxId tx) {
-      if (!own_.changed.contains(encoded.entity()) || !decode_event(encoded, Enrichment::kOff, &event)) return Status();
-      for (const auto& [changed_key, old] : event.before) {
-        Writer& writer = (*writers_)[{event.entity, changed_key}];
-        if (writer.wrote_present_value) continue;
-        writer.wrote_present_value =
-            writer.tx != 0 && identical(old, state().property(*view_, event.entity, changed_key));
-        if (!writer.wrote_present_value) writer.tx = tx;
-      }
+  const TxId known_tx = std::max(scope_->property_changes_tx, scope_->oldest_tx);
+  Event event;
+  // A damaged history only makes the conflict name another commit.
+  std::ignore = scope_->history->for_each_event(known_tx, [&](const EncodedEvent& encoded, TxId tx) {
+    if (!scope_->watched.changed.contains(encoded.entity()) || !decode_event(encoded, Enrichment::kOff, &event))
       return Status();
-    });
-  }
-  return (*writers_)[{entity, key}].tx;
+    for (const auto& [changed_key, old] : event.before)
+      scope_->property_changes[{event.entity, changed_key}].push_back({tx, hash_of_property(old)});
+    return Status();
+  });
+  scope_->property_changes_tx = scope_->history->last_tx();
+
+  // The next change of a property holds the value that a commit has written.
+  using Change = UndoScope::PropertyChange;
+  const std::vector<Change>& changes = scope_->property_changes[{entity, key}];
+  const auto first = std::ranges::upper_bound(changes, tx_, {}, &Change::tx);
+  if (first == changes.end()) return changed.first;
+  const uint64_t present = hash_of_property(state().property(*view_, entity, key));
+  const auto next = std::ranges::find(first + 1, changes.end(), present, &Change::old_value_hash);
+  WorkMeter::steps(static_cast<size_t>(next - first) / 16);
+  return std::prev(next)->tx;
 }
 
 TxId UndoPlan::creator_of(RelationshipId id) const {
-  auto& creators = scope_->creators;
-  if (!creators) {
-    creators.emplace();
-    const IdSet& nodes = scope_->watched.created_nodes;
-    // A damaged history only leaves the conflict without its commit.
-    std::ignore = scope_->history->for_each_event(scope_->oldest_tx, [&](const EncodedEvent& event, TxId tx) {
-      if (event.type != EventType::kRelationshipCreated) return Status();
-      const RelationshipRecord r = view_->relationship(event.id);
-      const bool may_return = r.type == kNoToken && state().restores_relationships();
-      if (may_return || nodes.contains(r.start) || nodes.contains(r.end)) creators->try_emplace(event.id, tx);
-      return Status();
-    });
-  }
-  const auto found = creators->find(id);
-  return found == creators->end() ? 0 : found->second;
+  const IdSet& nodes = scope_->watched.created_nodes;
+  const TxId known_tx = std::max(scope_->creators_tx, scope_->oldest_tx);
+  // A damaged history only leaves the conflict without its commit.
+  std::ignore = scope_->history->for_each_event(known_tx, [&](const EncodedEvent& event, TxId tx) {
+    if (event.type != EventType::kRelationshipCreated) return Status();
+    const RelationshipRecord r = view_->relationship(event.id);
+    const bool may_return = r.type == kNoToken;  // it is deleted, but a later step of the undo may restore it
+    if (may_return || nodes.contains(r.start) || nodes.contains(r.end)) scope_->creators.try_emplace(event.id, tx);
+    return Status();
+  });
+  scope_->creators_tx = scope_->history->last_tx();
+  const auto found = scope_->creators.find(id);
+  return found == scope_->creators.end() ? 0 : found->second;
 }
 
 std::string UndoPlan::name_of(EntityRef entity) const {
@@ -215,13 +230,12 @@ std::string UndoPlan::name_of(EntityRef entity) const {
 
 // The commit's events of the types in [from, to].
 Status UndoPlan::for_each(absl::FunctionRef<Status(const Event&)> visit, EventType from, EventType to) const {
-  EventCursor first = events();
   uint64_t begin = 0, end = 0;
   for (size_t type = 0; type <= static_cast<size_t>(to); ++type) {
-    if (type < static_cast<size_t>(from)) begin += first.summary().counts[type];
-    end += first.summary().counts[type];
+    if (type < static_cast<size_t>(from)) begin += event_counts_[type];
+    end += event_counts_[type];
   }
-  GRAFT_TRY(first.status());
+  if (begin == end) return {};
   EventCursor cursor(scope_->history->start(), tx_, begin);
   Event event;
   for (; begin < end; ++begin) {
@@ -231,19 +245,45 @@ Status UndoPlan::for_each(absl::FunctionRef<Status(const Event&)> visit, EventTy
   return {};
 }
 
-Result<EventCounts> UndoPlan::apply(GraphMutations& transaction, uint64_t max_change_bytes) const {
+Result<UndoVerdict> UndoPlan::judge(bool may_split) {
   using enum EventType;
-  EventCounts counts{};
-  const auto check = [&](const Event& event) -> Status {
-    if (auto found = conflict(event)) return Error{ErrorCode::kProcedureCallFailed, std::move(found->message)};
-    if (has_work(event)) ++counts[static_cast<size_t>(event_type(event.entity.kind(), event.operation))];
-    return {};
+  UndoVerdict verdict;
+  const auto keep_if_changed = [&](const Event& event) {
+    if (auto found = conflict(event)) kept_relationships_.emplace(event.entity.id(), *std::move(found));
+    return Status();
   };
-  GRAFT_TRY(for_each(check, kNodeCreated, kNodeDeleted));
+  if (may_split) GRAFT_TRY(for_each(keep_if_changed, kRelationshipCreated, kRelationshipCreated));
+  EventCursor cursor = events();
+  for (Event event; may_split || !verdict.conflict;) {
+    GRAFT_TRY_ASSIGN(const bool more, next(&cursor, &event));
+    if (!more) break;
+    bool is_reversed = has_work(event);
+    if (std::optional<UndoConflict> found = conflict(event)) {
+      if (!verdict.conflict) verdict.conflict = std::move(found);
+      is_reversed = may_split && verdict.remainders.emplace(event.entity, remainder_of(event)).first->second;
+    }
+    if (is_reversed) ++verdict.counts[static_cast<size_t>(event_type(event.entity.kind(), event.operation))];
+  }
+  return verdict;
+}
 
+Result<EventCounts> UndoPlan::apply(GraphMutations& transaction, uint64_t max_change_bytes) {
+  GRAFT_TRY_ASSIGN(const UndoVerdict verdict, judge(false));
+  if (verdict.conflict) return Error{ErrorCode::kProcedureCallFailed, verdict.conflict->message};
+  GRAFT_TRY(apply(verdict, transaction, max_change_bytes));
+  return verdict.counts;
+}
+
+Status UndoPlan::apply(const UndoVerdict& verdict, GraphMutations& transaction, uint64_t max_change_bytes) const {
+  using enum EventType;
+  GRAFT_CHECK(verdict.conflict.has_value() != verdict.remainders.empty());
   const auto each = [&](EventType from, EventType to, Status (*step)(GraphMutations&, const Event&)) {
     const auto limited = [&](const Event& event) -> Status {
-      if (has_work(event)) GRAFT_TRY(step(transaction, event));
+      if (const auto rest = verdict.remainders.find(event.entity); rest != verdict.remainders.end()) {
+        if (const std::optional<Event>& part = rest->second) GRAFT_TRY(step(transaction, *part));
+      } else if (has_work(event)) {
+        GRAFT_TRY(step(transaction, event));
+      }
       if (max_change_bytes == 0 || transaction.is_huge() || transaction.change_bytes() <= max_change_bytes) return {};
       return Error{
           ErrorCode::kTransactionTooLarge,
@@ -265,7 +305,7 @@ Result<EventCounts> UndoPlan::apply(GraphMutations& transaction, uint64_t max_ch
   GRAFT_TRY(each(kRelationshipDeleted, kRelationshipDeleted, [](GraphMutations& t, const Event& e) {
     return t.restore_relationship(e.entity.id(), e.relationship, e.before);
   }));
-  return counts;
+  return {};
 }
 
 }  // namespace graft::graph

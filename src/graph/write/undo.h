@@ -24,7 +24,7 @@ struct UndoConflict {
   std::string message;
 };
 
-// The knowledge about later commits that the undo of one commit needs, or the undos of several batches share.
+// The knowledge about later commits that the undo of one commit needs, or the undos of several commits share.
 struct UndoScope {
   explicit UndoScope(std::shared_ptr<const RetainedHistory> retained) : history(std::move(retained)) {}
   UndoScope(const UndoScope&) = delete;
@@ -35,8 +35,25 @@ struct UndoScope {
   WatchedEntities watched;
   LaterEvents later{watched};  // all commits after the one that is undone next
   RewoundGraph state{watched};
-  // The commits that attached relationships to the watched nodes. Built on demand, for conflict messages.
-  mutable std::optional<absl::flat_hash_map<RelationshipId, TxId>> creators;
+
+  // The remaining fields only name the commit in a conflict's message, and are brought up to date on demand.
+  struct PropertyChange {
+    TxId tx = 0;
+    uint64_t old_value_hash = 0;
+  };
+  mutable absl::flat_hash_map<std::pair<EntityRef, PropertyKeyId>, std::vector<PropertyChange>> property_changes;
+  mutable absl::flat_hash_map<RelationshipId, TxId> creators;  // of the relationships at the watched nodes
+  mutable TxId property_changes_tx = 0, creators_tx = 0;       // the last commit that each map covers
+};
+
+struct UndoVerdict {
+  // For each entity with a conflict: the part of its update that can be reversed, or nullopt if the entity stays.
+  using Remainders = absl::flat_hash_map<EntityRef, std::optional<Event>>;
+
+  std::optional<UndoConflict> conflict;  // the first one
+  // The other fields are incomplete after a conflict, unless the commit may be split.
+  EventCounts counts{};  // of the events that are reversed, wholly or in part
+  Remainders remainders;
 };
 
 // Checks and applies the undo of one commit. The work is charged to the WorkMeter.
@@ -56,11 +73,16 @@ class UndoPlan {
   // Returns false if the commit created the entity and the entity has since been deleted.
   bool has_work(const Event& event) const;
   std::optional<UndoConflict> conflict(const Event& event) const;
+  // Checks all events. Call it before conflict() if the commit may be split, since a relationship that stays keeps its
+  // nodes too.
+  Result<UndoVerdict> judge(bool may_split);
 
   // Reverses the commit in `transaction`, whose view the plan must have been made with. Returns the counts of reversed
   // events. Fails with kProcedureCallFailed on a conflict, with kTransactionTooLarge above max_change_bytes (0: no
   // limit), or with the error of a write. Roll back after any error.
-  Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes) const;
+  Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes);
+  // The same after judge(). If the verdict has a conflict, the commit is split.
+  Status apply(const UndoVerdict& verdict, GraphMutations& transaction, uint64_t max_change_bytes) const;
 
  private:
   using LaterChanges = LaterEvents::Changes;
@@ -74,6 +96,7 @@ class UndoPlan {
   std::optional<UndoConflict> conflict_of_deletion(const Event& event) const;
   std::optional<UndoConflict> property_conflict(EntityRef entity, PropertyKeyId key) const;
   std::optional<UndoConflict> label_conflict(NodeId node, LabelId label) const;
+  std::optional<Event> remainder_of(const Event& event) const;
   UndoConflict in_the_way(TxId tx, const std::string& what) const;
   TxId writer_of(EntityRef entity, PropertyKeyId key) const;
   TxId creator_of(RelationshipId id) const;
@@ -84,15 +107,8 @@ class UndoPlan {
   TxId tx_;
   std::shared_ptr<const UndoScope> scope_;
   WatchedEntities own_;  // of commit tx_
-  // For the properties in own_ that several later commits changed. Built on demand, for conflict messages.
-  struct Writer {
-    TxId tx = 0;
-    bool wrote_present_value = false;
-  };
-  mutable std::optional<absl::flat_hash_map<std::pair<EntityRef, PropertyKeyId>, Writer>> writers_;
+  EventCounts event_counts_{};
+  absl::flat_hash_map<RelationshipId, UndoConflict> kept_relationships_;  // created by a commit that is split
 };
-
-// Fails with kArgument unless `tx` is a commit that the history still retains.
-Status check_in_window(const HistoryState& state, int64_t tx);
 
 }  // namespace graft::graph

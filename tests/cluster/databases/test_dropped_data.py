@@ -42,6 +42,7 @@ def test_the_history_ends_at_once_and_a_rollback_brings_it_back(driver, name, dr
     cursor = run(driver, name, "CALL db.cdc.earliest()")[0]["id"]
     for read, message in (
         ("CALL db.undo.preview(2) YIELD then RETURN then", GONE),
+        ("CALL db.diff(1, 2) YIELD before RETURN before", "before the history's window"),
         ("CALL db.undo(2) YIELD nodesRestored RETURN nodesRestored", GONE),
         ("CALL apoc.cypher.run('CALL db.undo.preview(2)', {}) YIELD value RETURN value", GONE),
         ("RETURN COLLECT { CALL db.undo.preview(2) YIELD then RETURN then } AS all", GONE),

@@ -1,5 +1,5 @@
-"""db.undo.statement undoes all batches of a statement, and nothing else. GRAFT_UNDO_SEED and GRAFT_UNDO_ROUNDS choose
-the first seed and the number of rounds of the law."""
+"""An undo reverses the batches of a statement, or any other selection of commits, and nothing else. GRAFT_UNDO_SEED and
+GRAFT_UNDO_ROUNDS choose the first seed and the number of rounds of the law."""
 
 import collections
 import contextlib
@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import neo4j
 import pytest
 from harness import AUTH, BUILD, Cluster, Server, wait_for
+from undo_model import UndoModel, facts_of
 
 FIRST_SEED = int(os.environ.get("GRAFT_UNDO_SEED", "1"))
 ROUNDS = int(os.environ.get("GRAFT_UNDO_ROUNDS", "25"))
@@ -20,6 +21,8 @@ MOST_STEPS = 30  # more than the other commits of a round
 INTERRUPTIONS = (neo4j.exceptions.DriverError, neo4j.exceptions.TransientError, neo4j.exceptions.DatabaseError)
 UNDO = "CALL db.undo.statement($id)"
 PREVIEW = "CALL db.undo.statement.preview($id)"
+UNDO_COMMITS = "CALL db.undo.commits($selection, {onConflict: $choice})"
+PREVIEW_COMMITS = "CALL db.undo.commits.preview($selection, {onConflict: $choice})"
 BIKES = "UNWIND range(1, $n) AS i CREATE (:Bike {id: i})"
 DELETE_BIKES = "MATCH (b:Bike) CALL (b) { DETACH DELETE b } IN TRANSACTIONS OF $rows ROWS"
 # The server produces rows ahead of the client only up to a size, so wide rows let the client pace the batches.
@@ -56,6 +59,12 @@ class Database:
             "properties(r) AS has"
         )
         return {row["id"]: (row["is"], row["has"]) for row in nodes + links}
+
+    def last_commit(self):
+        return self.value("CALL db.history.window() YIELD lastTxId")
+
+    def undo(self, selection, choice="fail", **keys):
+        return self.run(UNDO_COMMITS, selection=selection, choice=choice, **keys)[0]
 
     def bikes(self):
         return self.value("RETURN COUNT { (:Bike) }")
@@ -108,9 +117,8 @@ CHANGES = [
     "MATCH (:N {id: op.a})-[r]-() DELETE r",
     "MATCH (b:Ballast) SET b.v = op.value",  # makes the undo read the batches in several groups
 ]
-MISTAKE = "UNWIND $ops AS op CALL (op) {{ {} }} IN TRANSACTIONS OF $rows ROWS {}".format(
-    " ".join(f"CALL (op) {{ WITH op WHERE op.kind = {kind} {text} }}" for kind, text in enumerate(CHANGES)), WIDE_ROW
-)
+ANY_CHANGE = " ".join(f"CALL (op) {{ WITH op WHERE op.kind = {kind} {text} }}" for kind, text in enumerate(CHANGES))
+MISTAKE = f"UNWIND $ops AS op CALL (op) {{ {ANY_CHANGE} }} IN TRANSACTIONS OF $rows ROWS {WIDE_ROW}"
 # Each write returns the entities that it has touched, with their description if they are new.
 OTHER_WRITES = [
     ("v", "MATCH (n:N {id: $a}) SET n.v = $value RETURN elementId(n) AS id, null AS is"),
@@ -139,6 +147,14 @@ def undo_by_the_advice(db, tx):
     pytest.fail("the advice leads in a circle")
 
 
+def assert_counts_as_previewed(counts, preview):
+    words = {"restore": "Restored", "revert": "Reverted", "delete": "Deleted"}
+    previewed = collections.Counter(
+        f"{row['entity']}s{words[row['action']]}" for row in preview if row["action"] != "keep" and not row["conflict"]
+    )
+    assert {key: n for key, n in counts.items() if n and key.startswith(("nodes", "relationships"))} == previewed
+
+
 def undo_as_previewed(db, statement):
     """Returns the other commits that had to be undone."""
     undone = []
@@ -147,13 +163,13 @@ def undo_as_previewed(db, statement):
         preview = db.run(PREVIEW + " YIELD action, entity, conflict RETURN *", id=statement)
         if not preview or preview[0]["conflict"] is None:
             break
-        message = db.refusal(UNDO, id=statement)
-        assert message.partition(" has ")[0].startswith(preview[0]["conflict"].partition(":")[0])
-        undone += undo_by_the_advice(db, int(re.search(r"undone: commit (\d+) has", message)[1]))
+        last = db.last_commit()
+        assert db.refusal(UNDO, id=statement).startswith(preview[0]["conflict"]) and db.last_commit() == last
+        # A commit between two batches may be undoable only after the later batch.
+        skipped = db.undo({"statement": statement}, "skip")["conflicts"]
+        undone += undo_by_the_advice(db, int(re.search(r"undone: commit (\d+) has", skipped[0])[1]))
     (counts,) = db.run(UNDO, id=statement)
-    words = {"restore": "Restored", "revert": "Reverted", "delete": "Deleted"}
-    previewed = collections.Counter(f"{row['entity']}s{words[row['action']]}" for row in preview)
-    assert {key: n for key, n in counts.items() if n and not key.startswith("batches")} == previewed
+    assert_counts_as_previewed(counts, preview)
     return undone
 
 
@@ -204,6 +220,80 @@ def test_an_undo_leaves_the_old_graph_with_the_other_commits_as_its_preview_says
         print("seed", seed)
         play_round(*timed, random.Random(seed), seen)
     assert ROUNDS < 25 or min(seen[kind] for kind in ("interleaved", "conflicts", "redone")) > 0, seen
+
+
+def random_selection(dice, history):
+    """Returns a selection, and its commits. `history` is oldest first, and begins with a commit that is not selected."""
+    first, last = dice.randrange(len(history) // 3 + 1), dice.randrange(len(history) // 2, len(history))
+    bound = dice.choice(["txId", "time"])
+    selection, rows = {"after": history[first][bound]}, history[first + 1 :]
+    if dice.random() < 0.3:
+        selection["until"], rows = history[last][bound], history[first + 1 : last + 1]
+    kind = dice.choice(["metadata", "user", "txIds", "time"])
+    if kind == "metadata":
+        selection["metadata"], rows = {"job": "bad"}, [row for row in rows if row["metadata"]["job"] == "bad"]
+    elif kind == "user":
+        selection["user"], rows = "robot", [row for row in rows if row["user"] == "robot"]
+    elif kind == "txIds":
+        rows = dice.sample(rows, len(rows) * 2 // 3)
+        selection = {"txIds": [row["txId"] for row in rows]}
+    return selection, [row["txId"] for row in rows]
+
+
+def play_selection(server, driver, dice, seen):
+    db = Database(driver, options="OPTIONS {queryMemory: '4MB'}")
+    db.run("UNWIND range(1, 3) AS i CREATE (:N {id: i, v: 0})-[:R {v: 0}]->(:N {id: i + 3})")
+    db.run("UNWIND range(1, 600) AS i CREATE (:Ballast {first: i = 1})")
+    model = UndoModel(facts_of(db.run))
+
+    def write(job, user, ops):
+        db.run(f"UNWIND $ops AS op {ANY_CHANGE}", {"job": job, "step": len(model.commits)}, user, ops=ops)
+        model.commit(db.last_commit(), facts_of(db.run))
+
+    for _ in range(dice.randint(6, 16)):
+        ops = [
+            {"kind": dice.randrange(len(CHANGES)), "a": dice.randint(1, 7), "b": dice.randint(1, 7), "value": value}
+            for value in dice.sample(range(1000), dice.randint(1, 5))
+        ]
+        write(dice.choice(["bad", "bad", "good"]), dice.choice(["robot", "robot", None]), ops)
+    history = db.run("CALL db.history() YIELD txId, time, user, metadata WHERE txId > 1 RETURN * ORDER BY txId")
+    selection, selected = random_selection(dice, history)
+    choice = dice.choice(["fail", "skip", "split"])
+    server.let_pass(dice.choice([0, 2]))
+
+    columns = " YIELD action, entity, conflict, txId, outcome RETURN *"
+    preview = db.run(PREVIEW_COMMITS + columns, selection=selection, choice=choice)
+    expected, outcomes = model.undo(selected, splits=choice == "split")
+    if choice == "fail" and "skip" in outcomes.values():
+        assert db.refusal(UNDO_COMMITS, selection=selection, choice=choice).startswith(preview[0]["conflict"])
+        assert facts_of(db.run) == model.facts and db.last_commit() == history[-1]["txId"]
+        seen["fail"] += 1
+        return
+    assert {row["txId"]: row["outcome"] for row in preview} == outcomes
+    report = db.undo(selection, choice, metadata={"job": "bad"}, user="robot")
+    assert facts_of(db.run) == expected and report["commits"] == len(selected)
+    assert_counts_as_previewed(report, preview)
+    for column, outcome in ("skipped", "skip"), ("split", "split"):
+        assert report[column] == [tx for tx in outcomes if outcomes[tx] == outcome]
+    seen.update(set(outcomes.values()))
+
+    # The undo's own commits and this one look like the job's, but the first call has fixed the selection.
+    if report["commitsUndone"] and not report["split"]:
+        write("bad", "robot", [{"kind": 0, "a": 99, "value": 0}])
+        again = db.undo(selection, choice)
+        assert facts_of(db.run) == model.facts and again["skipped"] == report["skipped"]
+        assert again["newerCommits"] == ("after" in selection and "until" not in selection)
+
+
+def test_an_undo_of_any_selection_does_what_its_preview_and_a_model_say(timed):
+    server, driver = timed
+    driver.execute_query("CREATE OR REPLACE USER robot SET PASSWORD $word CHANGE NOT REQUIRED", word=AUTH[1])
+    driver.execute_query("GRANT ROLE admin TO robot")
+    seen = collections.Counter()
+    for seed in range(FIRST_SEED, FIRST_SEED + ROUNDS):
+        print("seed", seed)
+        play_selection(server, driver, random.Random(seed), seen)
+    assert ROUNDS < 25 or min(seen[outcome] for outcome in ("undo", "fail", "skip", "split")) > 0, seen
 
 
 @pytest.mark.parametrize("blocked_id", [1, 10])
@@ -275,16 +365,67 @@ def test_each_kind_of_statement_in_batches_is_undone(db, mistake):
     assert db.content() == before
 
 
-def test_a_conflict_tells_the_progress_and_the_same_call_continues(db):
+def test_a_conflict_changes_nothing_until_its_cause_is_gone(db):
     db.run("UNWIND range(1, 5) AS i CALL (i) { CREATE (:Bike {id: i}) } IN TRANSACTIONS OF 1 ROW")
     db.run("MATCH (b:Bike {id: 2}) SET b.rented = true")
     message = db.refusal(UNDO, id=5)
-    assert "commit 6 has changed the property `rented`" in message
-    assert message.endswith("Batches undone so far: 3 of 5. To continue, call db.undo.statement(1) again.")
-    assert [row["txId"] for row in db.run(PREVIEW, id=5)] == [2, 1]
+    assert "commit 6 has changed the property `rented`" in message and "conflicts in 1 of 5 commits" in message
+    assert message.endswith("with {statement: 1} and {onConflict: 'skip'}.")
+    assert [row["txId"] for row in db.run(PREVIEW, id=5)] == [2, 5, 4, 3, 1]
     db.run("CALL db.undo(6)")
     (counts,) = db.run(UNDO, id=5)
-    assert (counts["batches"], counts["batchesUndone"], db.bikes()) == (5, 2, 0)
+    assert (counts["batches"], counts["batchesUndone"], db.bikes()) == (5, 5, 0)
+
+
+@pytest.mark.parametrize("rule", ["b.id IS UNIQUE", "b.color IS NOT NULL"])
+def test_a_constraint_stops_the_undo_at_its_commit_unless_that_may_be_skipped(db, rule):
+    db.run("UNWIND range(1, 3) AS i CREATE (:Bike {id: i, color: CASE WHEN i <> 2 THEN 'red' END})")
+    db.run("MATCH (b:Bike) WITH b ORDER BY b.id CALL (b) { DELETE b } IN TRANSACTIONS OF 1 ROW")
+    db.run("CREATE (:Bike {id: 2, color: 'blue'})")
+    db.run(f"CREATE CONSTRAINT rule FOR (b:Bike) REQUIRE {rule}")
+    job = {"after": 1, "until": 4}
+    message = db.refusal(UNDO_COMMITS, selection=job, choice="fail")
+    assert message.startswith("Commit 3 cannot be undone") and "Commits undone so far: 1 of 3." in message
+    report = db.undo(job, "skip")
+    assert (report["commitsUndone"], report["skipped"], len(report["conflicts"])) == (1, [3], 1)
+    db.run("DROP CONSTRAINT rule")
+    assert db.undo(job)["commitsUndone"] == 1 and db.bikes() == 4
+    assert db.undo({"after": 5})["schemaChanges"] == [9, 6] and db.bikes() == 4
+
+
+def test_an_unclear_selection_changes_nothing(db):
+    db.run("CREATE (:Bike)")
+    db.run("CALL db.history.purge()")
+    db.run("CREATE (:Bike)", {"job": 1})
+    for selection, words in [
+        ({"metadata": {"job": 1}}, "needs a start"),
+        ({"after": 0}, "holds the commits 2 to 2"),
+        ({"after": "2020-01-01T00:00Z"}, "holds the commits 2 to 2"),
+        ({"txIds": [1, 2]}, "holds the commits 2 to 2"),
+        ({"after": 1, "user": None}, "left out or have a value"),
+        ({"after": 1, "metadata": {}}, "at least one entry"),
+        ({"after": 1, "meta": {"job": 2}}, "no option `meta`"),
+        ({"after": "PT0S"}, "Give after: 2"),
+        ({"after": 2, "until": 1}, "earlier than"),
+        ({"txIds": ["2"]}, "list of integers"),
+    ]:
+        assert words in db.refusal(UNDO_COMMITS, selection=selection, choice="fail"), selection
+    assert "must be 'fail'" in db.refusal(UNDO_COMMITS, selection={"after": 1}, choice="force")
+    assert db.bikes() == 2
+
+
+def test_a_selection_by_hidden_users_or_metadata_is_refused(db):
+    db.run("CREATE OR REPLACE USER ann SET PASSWORD $word CHANGE NOT REQUIRED", word=AUTH[1])
+    db.run("GRANT ROLE editor TO ann")
+    db.run("GRANT READ HISTORY ON DATABASE * TO PUBLIC")
+    for user in None, "ann":
+        db.run("CREATE (:Bike)", {"job": "secret"}, user)
+    for keys in {"user": AUTH[0]}, {"user": "nobody"}, {"metadata": {"job": "secret"}}, {"metadata": {"job": "guess"}}:
+        for text in UNDO_COMMITS, PREVIEW_COMMITS:
+            for start in {"after": 0}, {"txIds": [1]}:
+                assert "SHOW TRANSACTION" in db.refusal(text, user="ann", selection=start | keys, choice="skip")
+    assert db.undo({"after": 0, "user": "ann", "metadata": {"job": "secret"}}, user="ann")["commitsUndone"] == 1
+    assert db.undo({"after": 0}, user="ann")["commitsUndone"] == 1 and db.bikes() == 0
 
 
 def test_the_advice_of_a_conflict_does_not_name_an_undo(db):
@@ -351,11 +492,11 @@ def test_an_undo_outlives_the_window_that_its_own_commits_push_forward(driver):
     assert db.run(UNDO, id=1)[0]["batchesUndone"] == 80 and db.bikes() == 0
     undo, earliest = db.last_statement(), db.value("CALL db.history.window()")
     assert earliest > undo == 81
-    # The undo's own first batches are lost, so only the others can be undone.
-    assert "have left the history's window" in db.run(PREVIEW, id=undo)[0]["conflict"]
-    kept = 160 - earliest
-    assert db.refusal(UNDO, id=undo).endswith(f"before those batches. Batches undone so far: {kept} of {kept}.")
-    assert db.bikes() == 50 * kept
+    # The undo's own first batches are lost, so only the others can be undone, and only on request.
+    for text in UNDO, PREVIEW:
+        assert f"holds the commits {earliest + 1} to 160" in db.refusal(text, id=undo) and db.bikes() == 0
+    db.run(re.search(r"db\.undo\.commits\(.*\)", db.refusal(UNDO, id=undo)).expand(r"CALL \g<0>"))
+    assert db.bikes() == 50 * (160 - earliest)
 
 
 def delete_and_undo_across_a_failover(cluster, bikes, rows):
@@ -416,3 +557,78 @@ def delete_and_undo_across_a_failover(cluster, bikes, rows):
 def test_the_same_call_continues_after_the_leader_was_killed(tmp_path, bikes, rows):
     with Cluster(tmp_path, query_memory_mb=32) as cluster:
         delete_and_undo_across_a_failover(cluster, bikes, rows)
+
+
+class SteadyWriter:
+    """Writes to the same accounts as the job, and now and then to the same property. Keeps a replay of its writes."""
+
+    def __init__(self, db, accounts):
+        self.db, self.accounts, self.is_over, self.writes = db, accounts, False, 0
+        self.replay = {number: {"id": number, "plan": "good"} for number in accounts}
+
+    def write(self, number, changes):
+        text = "MATCH (a:Account {id: $id}) SET a += $changes"
+        self.db.driver.execute_query(text, id=number, changes=changes, database_=self.db.name)
+        self.replay[number] |= changes
+
+    def write_next(self):
+        dice = random.Random(self.writes)  # an interrupted write is sent again
+        self.write(dice.choice(self.accounts[:40]), {"plan" if dice.random() < 0.05 else "seen": self.writes})
+        self.writes += 1
+
+    def run(self):
+        while not self.is_over:
+            with contextlib.suppress(*INTERRUPTIONS):
+                self.write_next()
+
+
+def test_a_bad_job_beside_a_steady_writer_is_undone_while_the_leader_is_killed(tmp_path):
+    with Cluster(tmp_path) as cluster, cluster.driver() as driver, ThreadPoolExecutor() as pool:
+        db, accounts = Database(driver), range(120)
+        db.run("CREATE CONSTRAINT FOR (c:Coupon) REQUIRE c.id IS UNIQUE")
+        db.run("UNWIND $all AS i CREATE (:Account {id: i, plan: 'good'})-[:HAS]->(:Coupon {id: i})", all=list(accounts))
+        job = {"after": db.last_commit(), "metadata": {"deploy": "v2"}}
+        writer = SteadyWriter(db, accounts)
+
+        def undo():
+            with contextlib.suppress(*INTERRUPTIONS):
+                return db.undo(job, "skip")
+
+        def coupons():
+            return db.value("MATCH (a:Account)-[:HAS]->(c:Coupon {id: a.id}) RETURN collect(c.id)")
+
+        writing = pool.submit(writer.run)
+        try:
+            for number in accounts:
+                mistake = "MATCH (a:Account {id: $id})-->(c) SET a.plan = 'bad' DETACH DELETE c"
+                db.run(mistake, {"deploy": "v2", "account": number}, id=number)
+            writer.write(100, {"plan": "chosen later"})
+            # The undo has to wait for this transaction at a commit in the middle, so the leader dies during the undo.
+            leader, session = cluster.leader(), db.session()
+            session.begin_transaction().run("MERGE (:Coupon {id: 60})").consume()
+            interrupted = pool.submit(undo)
+            wait_for(lambda: len(coupons()) >= 20, "the undo has begun", 120)
+            leader.kill()
+            with contextlib.suppress(neo4j.exceptions.DriverError):
+                session.close()
+            assert interrupted.result() is None
+            cluster.leader()
+            late = neo4j.unit_of_work(metadata=job["metadata"])(lambda tx: tx.run("MERGE (:Late)").consume())
+            with db.session() as session:
+                session.execute_write(late)
+            report = wait_for(undo, "the same call continues", 120)
+        finally:
+            writer.is_over = True
+        writing.result()
+        writer.write_next()  # the last write may have been interrupted
+
+        history = db.run("CALL db.history()")
+        left = {row["metadata"]["account"] for row in history if row["txId"] in report["skipped"]}
+        assert 100 in left and all(writer.replay[number]["plan"] != "good" for number in left)
+        assert db.value("MATCH (a:Account) WITH a ORDER BY a.id RETURN collect(properties(a))") == list(
+            writer.replay.values()
+        )
+        assert sorted(coupons()) == [number for number in accounts if number not in left]
+        undone = [row["undoneTxId"] for row in history if row["undoneTxId"]]
+        assert report["commitsUndone"] < len(undone) == len(set(undone)) == len(accounts) - len(left)
+        assert report["newerCommits"] == 1 == db.value("RETURN COUNT { (:Late) }")
