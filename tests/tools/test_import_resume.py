@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import resource
 import signal
 import socket
@@ -279,6 +280,21 @@ def test_a_row_that_another_writer_has_made_bad_can_be_skipped(imports, online_s
     assert "add --continue-on-error" in imports.run(arguments + " --resume", 1)
     assert "Skipped 1 bad row" in imports.run(arguments + " --resume --continue-on-error")
     assert rows(online_server, "MATCH (n) RETURN n.mail ORDER BY n.mail") == [("a",), ("b",), ("c",)]
+
+
+def test_the_printed_call_undoes_all_runs_of_an_import(imports, online_server, tmp_path):
+    arguments = as_csv(tmp_path)
+    interrupted = imports.run_through_relay(arguments, 3, True, signal.SIGINT)[1]
+    online_server.write("CREATE (:Other)")
+    [call] = re.findall(r"CALL db\.undo.*", imports.run(arguments + " --resume"))
+    assert call in interrupted
+    online_server.write(call)
+    assert rows(online_server, "MATCH (n) RETURN labels(n)") == [(["Other"],)]
+
+    online_server.write("CREATE OR REPLACE DATABASE forgetful OPTIONS {history: 0} WAIT")
+    output = imports.run(arguments + " --database forgetful")
+    assert "cannot be undone as a whole" in output and "db.undo" not in output
+    online_server.write("DROP DATABASE forgetful DESTROY DATA")
 
 
 def test_a_repeated_command_stores_no_duplicates(imports, tmp_path):

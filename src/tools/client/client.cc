@@ -204,11 +204,14 @@ Status Client::ask(std::string_view request, const RecordHandler& on_record) {
   return {};
 }
 
-bolt_request::Options Client::transaction_options() const {
+bolt_request::Options Client::transaction_options(std::string_view idempotency_key) const {
   if (in_transaction_) return {};
   bolt_request::Options options{.database = target_.database, .bookmark = bookmark_, .read_only = mode_ == Mode::kRead};
   // One statement reads all nodes, which outlasts any usual db.transaction.timeout. Zero overrides it with no limit.
   if (!is_graft_) options.more.emplace_back("tx_timeout", graph::Value::integer(0));
+  graph::Map metadata = metadata_;
+  if (!idempotency_key.empty()) metadata.emplace_back(server::kIdempotencyKey, graph::Value::string(idempotency_key));
+  if (!metadata.empty()) options.more.emplace_back("tx_metadata", graph::Value::map(std::move(metadata)));
   return options;
 }
 
@@ -267,12 +270,7 @@ Result<std::vector<graph::List>> Client::rows_with_retries(std::string_view stat
 
 Status Client::transaction(const std::function<Status()>& work, std::string_view idempotency_key) {
   GRAFT_CHECK(!in_transaction_);
-  bolt_request::Options options = transaction_options();
-  if (!idempotency_key.empty())
-    options.more.emplace_back(
-        "tx_metadata",
-        graph::Value::map({{std::string(server::kIdempotencyKey), graph::Value::string(idempotency_key)}}));
-  GRAFT_TRY(ask(bolt_request::begin(options)));
+  GRAFT_TRY(ask(bolt_request::begin(transaction_options(idempotency_key))));
   in_transaction_ = true;
   Status done = work();
   if (done.ok()) done = ask(bolt_request::commit());

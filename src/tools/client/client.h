@@ -52,6 +52,8 @@ class Client {
   // For an attempt that may run twice: retried like a transaction, and also if its outcome is unknown.
   static Status repeat_until_done(const std::function<Status()>& attempt);
 
+  void set_metadata(graph::Map metadata) { metadata_ = std::move(metadata); }  // of all later transactions
+
   const Target& target() const { return target_; }
   bool is_stale() const { return is_stale_; }  // no leader has confirmed the member; only with Target::allow_stale
   const std::string& bookmark() const { return bookmark_; }  // of the last transaction
@@ -76,7 +78,7 @@ class Client {
   Status move_to_neo4j_writer(const env::Address& current);
   Result<std::vector<graph::List>> system_rows(std::string_view statement);
   Status ask(std::string_view request, const RecordHandler& on_record = {});
-  server::bolt_request::Options transaction_options() const;
+  server::bolt_request::Options transaction_options(std::string_view idempotency_key = {}) const;
 
   Target target_;
   Uri uri_;  // includes members discovered later
@@ -88,6 +90,7 @@ class Client {
   bool is_stale_ = false;
   graph::Value columns_;  // of the last statement
   std::string bookmark_;
+  graph::Map metadata_;
 };
 
 }  // namespace graft::tools

@@ -25,6 +25,7 @@
 #include "tools/follow/follower.h"
 #include "tools/follow/messages.h"
 #include "tools/formats/shell_word.h"
+#include "tools/import/import_tag.h"
 #include "tools/import/importer.h"
 #include "tools/import/plan.h"
 #include "tools/import/script_import.h"
@@ -401,9 +402,10 @@ ImportCommand command_of_import(env::FileSystem& files, const CLI::App& app, con
 }
 
 // The journal is always ready for the end of the process, so a signal only has to print the advice.
-void advise_on_interruption(const ImportJournal& journal) {
+void advise_on_interruption(const ImportJournal& journal, const ImportTag& tag) {
   static const std::string* advice = nullptr;
-  advice = new std::string(fmt::format("\nlgraph_import: interrupted. {}\n", escape_controls(journal.how_to_go_on())));
+  advice = new std::string(
+      fmt::format("\nlgraph_import: interrupted. {}\n{}", escape_controls(journal.how_to_go_on()), tag.how_to_undo()));
   for (const int number : {SIGINT, SIGTERM}) {
     const auto handler = [](int received) {
       [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, advice->data(), advice->size());
@@ -467,13 +469,18 @@ Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, I
     GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
   }
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
-  advise_on_interruption(*journal);
+  GRAFT_TRY_ASSIGN(const ImportTag tag, ImportTag::attach(*journal));
+  advise_on_interruption(*journal, tag);
   // The journal is removed only after the success has been reported, so a killed importer leaves no doubt.
-  if (!plan.script.empty()) return journal->close(run_script(files, plan.script, a, *journal));
+  const auto close = [&](const Status& outcome) {
+    if (outcome.ok() || journal->has_committed()) fmt::print("{}", tag.report(journal->client(), outcome));
+    return journal->close(outcome);
+  };
+  if (!plan.script.empty()) return close(run_script(files, plan.script, a, *journal));
   const Result<Importer::Counts> counts = run_plan(files, std::move(plan), a, "", journal.get());
   const Status installed =
       counts.ok() && definitions != nullptr ? install_definitions(journal->client(), *definitions) : Status();
-  return journal->close(installed.ok() ? print_counts(counts, a, begun) : installed);
+  return close(installed.ok() ? print_counts(counts, a, begun) : installed);
 }
 
 Result<Importer::Counts> run_copy(env::FileSystem& files, const CLI::App& app, Arguments& a, const std::string& alias) {
@@ -564,7 +571,10 @@ Status run(const CLI::App& app, Arguments& a) {
   const Result<Importer::Counts> counts =
       copies ? run_copy(files, app, a, alias) : run_plan(files, std::move(plan), a, alias, nullptr);
   GRAFT_TRY(print_counts(counts, a, begun));
-  if (a.online) return {};
+  if (a.online) {
+    fmt::print("The copy has filled the empty database in one step, so it has no commits to undo.\n");
+    return {};
+  }
   if (!alias.empty()) fmt::print("A new directory has one database, \"default\". \"{}\" is an alias of it.\n", alias);
   fmt::print("Start a server with \"directory\": \"{}\". For a cluster, first copy it to each founder.\n", a.to);
   return {};
