@@ -1,5 +1,6 @@
 // Tests the History view's descriptions of commits, with the page in dist/.
 import { describe, expect, it } from 'vitest';
+import { differences } from '../src/history/differences';
 import { metadataFor, standingUndos } from '../src/history/undos';
 import { faults, run, summary } from './pages';
 import { patient, ready, usePage } from './signed-in';
@@ -22,6 +23,19 @@ it('does not count an undo that was undone', () => {
   expect(undos([10, 9n], [9, 8n], [8, 7n])).toEqual([
     [9, 10],
     [7, 8],
+  ]);
+});
+
+it('finds a change inside a large map or list', () => {
+  const items = Array.from({ length: 40 }, (_, i) => BigInt(i));
+  const node = (doc: unknown) => ({ labels: ['A'], properties: { doc } });
+  const before = node({ a: { 'b c': 1n, same: 'x' }, items, few: [1n], gone: null });
+  const after = node({ few: [1n, 2n], items: items.toSpliced(7, 0, -1n), a: { same: 'x', 'b c': 1 } });
+  expect(differences(before, after).map((place) => [place.path, place.before, place.after])).toEqual([
+    ['doc.a.`b c`', '1', '1.0'],
+    ['doc.items[7]', undefined, '-1'],
+    ['doc.few', '[1]', '[1, 2]'],
+    ['doc.gone', 'null', undefined],
   ]);
 });
 
@@ -87,11 +101,50 @@ describe.skipIf(!ready)('the History page', () => {
     await expect
       .poll(async () => (await rows()).slice(0, 3), patient)
       .toEqual([
-        ['Undid a statement', 'Created 60 nodes', 'One statement in 30 batches'],
+        ['Undid 30 commits', 'Created 60 nodes', 'One statement in 30 batches'],
         ['Created 1 node'],
         ['Deleted 60 nodes', 'One statement in 30 batches', 'Undone'],
       ]);
     expect(await at.ask('RETURN COUNT { (:Bike) }, COUNT { (:Payment) }')).toEqual([[60, 1]]);
     expect(await faults(at.page)).toEqual([]);
+  });
+
+  it('shows what a tagged job has changed, and undoes all of it but a conflict', async () => {
+    const button = (name: string) => at.page.getByRole('button', { name, exact: true });
+    await at.ask("ALTER DATABASE default SET OPTION nestedProperties 'ON'");
+    await at.ask("UNWIND range(1, 3) AS i CREATE (:Shop {name: 'shop ' + i, doc: {hours: {open: 8, close: 18}}})");
+    const [[start]] = await at.ask('CALL db.history.window() YIELD lastTxId');
+    for (const i of [1, 2, 3])
+      await at.ask(`CALL tx.setMetaData({deploy: 7}) MATCH (s:Shop {name: 'shop ${i}'}) SET s.doc.hours.open = 0`);
+    await at.ask("MATCH (s:Shop {name: 'shop 2'}) SET s.doc.hours.close = 20");
+
+    await at.page.getByRole('tab', { name: 'Difference' }).click();
+    await at.page.getByLabel('First state').fill(`${start as number}`);
+    await button('Compare').click();
+    await at.page.getByText('Changed 3 nodes.').waitFor();
+    expect(await at.page.locator('.changes li > div').first().innerText()).toBe('doc.hours.open: 8 → 0');
+
+    await at.page.getByRole('tab', { name: 'Commits' }).click();
+    await at.page.getByLabel('Metadata key').fill('deploy');
+    await at.page.getByLabel('Metadata value').fill('7');
+    await button('Filter').click();
+    await at.page.getByText('The filter selects 3 commits').waitFor();
+    await button('Undo the selection…').click();
+    await at.page.getByText(`Commit ${Number(start) + 4} is in the way.`).waitFor();
+    expect(await button('Undo the selection').isDisabled()).toBe(true);
+    await at.page.getByLabel('Leave each such commit whole').check();
+    await at.page.getByText(`Leaves commit ${Number(start) + 2} whole.`).waitFor();
+    expect(await faults(at.page)).toEqual([]);
+    await button('Undo the selection').click();
+    await at.page.getByRole('dialog').waitFor({ state: 'hidden' });
+    expect(await at.ask('MATCH (s:Shop) RETURN s.doc.hours.open ORDER BY s.name')).toEqual([[8], [0], [8]]);
+
+    await go('Query');
+    await run(at.page, "MATCH (s:Shop {name: 'shop 1'}) RETURN s");
+    await at.page.locator('.stage[data-drawn]').press('ArrowRight');
+    await button('Its history').click();
+    await expect
+      .poll(() => at.page.locator('.revisions li > div').allInnerTexts(), patient)
+      .toEqual(['doc.hours.open: 0 → 8', 'doc.hours.open: 8 → 0', expect.stringContaining('shop 1')]);
   });
 });

@@ -182,11 +182,14 @@ describe.skipIf(!ready)('a CSV file', () => {
     await at.ask('MATCH (i:Item {old: true}) DELETE i');
     await click('Go on from row 1,002');
     await says('Imported 2,500 rows.');
+    const undo = await dialog().locator('.call', { hasText: 'db.undo.commits' }).innerText();
     await click('Close');
     expect(await at.ask('MATCH (i:Item) RETURN count(i)')).toEqual([[2500]]);
     expect(await at.ask('CALL db.history() YIELD metadata RETURN metadata.import LIMIT 1')).toEqual([
       ['item.csv, rows 2,002 to 2,501'],
     ]);
+    await at.ask(undo);
+    expect(await at.ask('MATCH (i:Item) RETURN count(i)')).toEqual([[0]]);
   });
 
   it('is not imported into the past', async () => {

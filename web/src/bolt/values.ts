@@ -17,7 +17,7 @@ if (typeof window !== 'undefined')
     },
   });
 
-const isPlainObject = (value: object) => {
+export const isPlainObject = (value: object) => {
   const prototype = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null;
 };

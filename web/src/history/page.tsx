@@ -1,11 +1,11 @@
 // The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
-// commit. All batches of a statement share one row. Further tabs list the snapshots and the dropped databases.
+// commit. All batches of a statement share one row. A filter selects commits for one undo. Further tabs compare two
+// states, and list the snapshots and the dropped databases.
 import { useEffect, useState } from 'preact/hooks';
 import { isGranted, mayChange } from '../app/rights';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
 import { isForbidden, type Failure } from '../bolt/errors';
-import { toText } from '../bolt/values';
 import { backticked } from '../cypher/tokens';
 import { NoGraph } from '../database/banner';
 import { momentOf, presentOf } from '../database/name';
@@ -14,11 +14,15 @@ import { Button, Tabs } from '../ui/controls';
 import { useLoaded } from '../ui/load';
 import { list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
+import { Compare } from './compare';
 import { DroppedDatabases } from './dropped';
+import { FilterForm, Selection } from './filter';
 import { Time, Who } from './rows';
 import { useSchemaChanges } from './schema-changes';
+import { conditionOf, isEmpty, noFilter, readSelected } from './selection';
 import { Snapshots } from './snapshots';
 import {
+  metadataText,
   pageSize,
   readCommits,
   readUndos,
@@ -29,7 +33,7 @@ import {
   type Window,
 } from './source';
 import { openUndo } from './undo';
-import { undoneIn, type Target } from './undos';
+import { statementTarget, undoneIn, type Target } from './undos';
 
 const interval = 2000; // ms between polls for newer commits
 
@@ -73,16 +77,15 @@ const undoneText = ({ txId, statement }: Commit, undos: Map<number, number>) => 
 
 const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) => {
   const { at, user, statement } = commit;
-  const target: Target = statement ? { kind: 'statement', txId: statement.id } : { kind: 'commit', txId: commit.txId };
+  const target: Target = statement ? statementTarget(statement.id, earliest) : { kind: 'commit', txId: commit.txId };
   const { kind, txId } = target;
   const last = statement?.batches.reduce((a, b) => Math.max(a, b), txId) ?? txId;
   const isIncomplete = txId <= earliest;
   const undoneNote = undoneText(commit, undos);
   const undid = undoneIn(commit.metadata);
-  const metadata = Object.entries(commit.metadata)
-    .filter(([key]) => key !== 'undoes' || undid === undefined)
-    .map(([key, value]) => `${key}: ${toText(value)}`)
-    .join(' · ');
+  const metadata = metadataText(
+    Object.fromEntries(Object.entries(commit.metadata).filter(([key]) => key !== 'undoes' || undid === undefined)),
+  );
   const undoable = Object.values(commit.counts).some(Boolean);
   return (
     <li>
@@ -94,7 +97,7 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
       <Who user={user} />
       <div class="what">
         {undid !== undefined && <b>Undid commit {undid}</b>}
-        {statement?.undoes && <b>Undid a statement</b>}
+        {statement?.undoes && <b>Undid {plural(statement.batches.length, 'commit')}</b>}
         <Counts commit={commit} schema={schema} />
         {statement && (
           <small>
@@ -188,15 +191,23 @@ const Commits = ({ database }: { database: string }) => {
   // Where each page starts, from the second page to the current page.
   const [starts, setStarts] = useState<Start[]>([]);
   const [onlyDeletions, setOnlyDeletions] = useState(false);
+  const [filter, setFilter] = useState(noFilter);
   const { value, failure } = useLoaded(async () => {
     const window = await readWindow(database);
     const start = starts.at(-1) ?? { before: window.last + 1, listed: [] };
-    const commits = await readCommits(database, start, window.last, onlyDeletions);
+    const condition = conditionOf(filter);
+    if (onlyDeletions) condition.text += ' AND nodesDeleted + relationshipsDeleted > 0';
+    const commits = await readCommits(database, start, window.last, condition);
+    const selected = isEmpty(filter) ? undefined : await readSelected(database, filter, window.last);
     const oldest = Math.min(window.last, ...commits.map(({ txId, statement }) => statement?.id ?? txId));
-    return { window, start, commits, undos: await readUndos(database, oldest, window.last) };
-  }, [starts, onlyDeletions]);
+    return { window, start, commits, filter, selected, undos: await readUndos(database, oldest, window.last) };
+  }, [starts, onlyDeletions, filter]);
   const newer = useLastCommit(database) - (value?.window.last ?? Infinity);
   const toNewest = () => setStarts([]);
+  const retry = () => {
+    setFilter(noFilter); // a failure hides the form, which then comes back empty
+    toNewest();
+  };
   const turnTo = (next: Start[]) => {
     setStarts(next);
     document.getElementById('main')?.scrollTo(0, 0);
@@ -223,7 +234,7 @@ const Commits = ({ database }: { database: string }) => {
           {newer > 0 && <Button onClick={toNewest}>Show {plural(newer, 'newer commit')}</Button>}
         </div>
       )}
-      {failure && <Refusal database={database} failure={failure} retry={toNewest} />}
+      {failure && <Refusal database={database} failure={failure} retry={retry} />}
       {value && !isGranted('past', database) && (
         <p class="note">To see an earlier state or to undo a commit, you need the privilege READ HISTORY.</p>
       )}
@@ -244,6 +255,26 @@ const Commits = ({ database }: { database: string }) => {
               <span>Only those that deleted</span>
             </label>
           </div>
+          <FilterForm
+            filter={filter}
+            apply={(next) => {
+              setFilter(next);
+              toNewest();
+            }}
+          />
+          {value.selected && (
+            <Selection
+              database={database}
+              filter={value.filter}
+              selected={value.selected}
+              window={value.window}
+              isListed={!onlyDeletions}
+              undone={toNewest}
+            />
+          )}
+          {!value.selected && !isEmpty(value.filter) && (
+            <p class="note">To undo these commits together, give one text or number as the metadata value.</p>
+          )}
           {shown.length ? (
             <ol class="commits">
               {shown.map((commit) => (
@@ -260,7 +291,7 @@ const Commits = ({ database }: { database: string }) => {
             </ol>
           ) : (
             <p class="note">
-              {starts.length ? 'Older commits are not kept.' : 'None of them deleted a node or a relationship.'}
+              {starts.length ? 'Older commits are not kept.' : isEmpty(value.filter) ? 'None of them deleted a node or a relationship.' : 'None of them fits. Other users’ names and metadata need the privilege SHOW TRANSACTION.'}
             </p>
           )}
           {(older || starts.length > 0) && (
@@ -280,7 +311,7 @@ const Commits = ({ database }: { database: string }) => {
   );
 };
 
-type Part = 'commits' | 'snapshots' | 'dropped';
+type Part = 'commits' | 'compare' | 'snapshots' | 'dropped';
 
 export const HistoryPage = () => {
   const database = presentOf(chosen.value);
@@ -291,6 +322,7 @@ export const HistoryPage = () => {
   const disabled = noGraph ? 'Needs a database with a graph that can be read' : undefined;
   const tabs: { id: Part; text: string; disabled?: string }[] = [
     { id: 'commits', text: 'Commits', disabled },
+    { id: 'compare', text: 'Difference', disabled },
     { id: 'snapshots', text: 'Snapshots', disabled },
     { id: 'dropped', text: 'Dropped databases' },
   ];
@@ -302,6 +334,7 @@ export const HistoryPage = () => {
       </header>
       <div id="part" role="tabpanel" aria-label={tabs.find(({ id }) => id === part)?.text}>
         {part === 'commits' && <Commits key={database} database={database} />}
+        {part === 'compare' && <Compare key={database} database={database} />}
         {part === 'snapshots' && <Snapshots key={database} database={database} />}
         {part === 'dropped' && <DroppedDatabases />}
       </div>

@@ -1,8 +1,9 @@
-// Reads a database's commits, and previews the changes of an undo.
+// Reads a database's commits, the changes of an undo or between two states, and the history of an entity.
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
-import type { Node } from '../bolt/values';
-import { standingUndos, undoProcedure, type Target } from './undos';
+import { toText, type Node } from '../bolt/values';
+import type { Condition } from './selection';
+import { previewStatement, standingUndos, statementTarget, type OnConflict, type Target } from './undos';
 
 export interface Commit {
   txId: number;
@@ -21,6 +22,7 @@ export interface Start {
 }
 export interface Window {
   earliest: number; // the history holds the commits after this txId
+  earliestAt?: number; // the time of that txId, if it is known
   last: number;
 }
 
@@ -32,8 +34,9 @@ export interface Entity {
   end?: string;
   properties: Parameters;
 }
+// A step of an undo, or a row of a difference. It turns `now` into `then`.
 export interface Change {
-  action: 'restore' | 'revert' | 'delete';
+  action: 'restore' | 'revert' | 'delete' | 'keep' | 'created' | 'changed' | 'deleted';
   entity: 'node' | 'relationship';
   elementId: string;
   now: Entity | null;
@@ -41,7 +44,18 @@ export interface Change {
   conflict: string | null;
   conflictTxId: bigint | null;
 }
-export type Total = Pick<Change, 'action' | 'entity' | 'conflictTxId'> & { count: number };
+export interface Total extends Pick<Change, 'action' | 'entity' | 'conflictTxId'> {
+  isConflict: boolean;
+  // Set for the conflicts of a selection: the commit that has them, and what becomes of that commit.
+  txId: bigint | null;
+  outcome: OnConflict | null;
+  count: number;
+}
+export interface Revision extends Pick<Commit, 'txId' | 'at' | 'user' | 'metadata'> {
+  change: string;
+  before: Entity | null;
+  after: Entity | null;
+}
 export interface Preview {
   changes: Change[]; // a limited number of changes, with conflicts first
   totals: Total[];
@@ -57,8 +71,14 @@ export const timeOf = (value: unknown) => (value as { toStandardDate: () => Date
 
 export const readWindow = async (database: string): Promise<Window> => {
   const [row] = await connections().ask(database, 'CALL db.history.window()');
-  return { earliest: Number(row.earliestTxId), last: Number(row.lastTxId) };
+  const earliestAt = row.earliestTime ? timeOf(row.earliestTime) : undefined;
+  return { earliest: Number(row.earliestTxId), earliestAt, last: Number(row.lastTxId) };
 };
+
+export const metadataText = (metadata: Parameters) =>
+  Object.entries(metadata)
+    .map(([key, value]) => `${key}: ${toText(value)}`)
+    .join(' · ');
 
 const countsOf = (row: Parameters) => Object.fromEntries(counters.map((name) => [name, Number(row[name])]));
 
@@ -69,17 +89,16 @@ const askHistory = (database: string, columns: string, rest: string, parameters:
 // A batch is undone with its whole statement, because that statement's undo would fail after the undo of one batch.
 export const targetOf = async (database: string, txId: number): Promise<Target> => {
   const [row] = await askHistory(database, 'statementId', 'RETURN * LIMIT 1', { before: BigInt(txId + 1) });
-  return row?.statementId ? { kind: 'statement', txId: Number(row.statementId) } : { kind: 'commit', txId };
+  return row?.statementId ? statementTarget(Number(row.statementId)) : { kind: 'commit', txId };
 };
 
 // Reads the next commits, up to and including the first batch of a statement that is not listed yet.
-const readUpToBatch = async (database: string, { before, listed }: Start, onlyDeletions: boolean) => {
+const readUpToBatch = async (database: string, { before, listed }: Start, condition: Condition) => {
   const rows = await askHistory(
     database,
     `txId, time, user, metadata, schemaChanged, statementId, ${counters.join(', ')}`,
-    `WHERE (statementId IS NULL OR NOT statementId IN $listed)
-     ${onlyDeletions ? 'AND nodesDeleted + relationshipsDeleted > 0' : ''} RETURN * LIMIT ${pageSize + 1}`,
-    { before: BigInt(before), listed: listed.map(BigInt) },
+    `WHERE (statementId IS NULL OR NOT statementId IN $listed) AND ${condition.text} RETURN * LIMIT ${pageSize + 1}`,
+    { ...condition.parameters, before: BigInt(before), listed: listed.map(BigInt) },
   );
   const batch = rows.findIndex(({ statementId }) => statementId !== null);
   return (batch < 0 ? rows : rows.slice(0, batch + 1)).map((row): Commit => ({
@@ -126,11 +145,11 @@ export const readCommits = async (
   database: string,
   start: Start,
   last: number,
-  onlyDeletions: boolean,
+  condition: Condition,
 ): Promise<Commit[]> => {
   const commits: Commit[] = [];
   for (let more = true; more && commits.length <= pageSize;) {
-    const next = await readUpToBatch(database, startAfter(start, commits), onlyDeletions);
+    const next = await readUpToBatch(database, startAfter(start, commits), condition);
     commits.push(...next);
     more = next.at(-1)?.statement !== undefined;
   }
@@ -154,27 +173,35 @@ export const readUndos = async (database: string, oldest: number, last: number):
   );
 };
 
-export const readChanges = async (database: string, target: Target): Promise<Change[]> => {
+// `source` is the beginning of a statement, which binds the fields of Change and of Total.
+const listChanges = async (database: string, source: string, parameters: Parameters = {}): Promise<Change[]> => {
   const of = async (entity: string) =>
-    (await connections().ask(
-      database,
-      `CALL ${undoProcedure(target)}.preview($txId) YIELD action, entity, elementId, now, then, conflict, conflictTxId
-       WHERE entity = $entity RETURN * LIMIT ${mostChanges}`,
-      { txId: BigInt(target.txId), entity },
-    )) as unknown as Change[];
+    (await connections().ask(database, `${source} WITH * WHERE entity = $entity RETURN * LIMIT ${mostChanges}`, {
+      ...parameters,
+      entity,
+    })) as unknown as Change[];
   const all = [...(await of('node')), ...(await of('relationship'))];
   return all.sort((a, b) => Number(!a.conflict) - Number(!b.conflict));
 };
 
-const readTotals = async (database: string, target: Target): Promise<Total[]> => {
+const countChanges = async (database: string, source: string, parameters: Parameters = {}): Promise<Total[]> => {
   const rows = await connections().ask(
     database,
-    `CALL ${undoProcedure(target)}.preview($txId) YIELD action, entity, conflictTxId WHERE action IS NOT NULL
-     RETURN action, entity, conflictTxId, count(*) AS count`,
-    { txId: BigInt(target.txId) },
+    `${source} WITH *, conflict IS NOT NULL AS isConflict
+     RETURN action, entity, conflictTxId, isConflict, CASE WHEN isConflict THEN txId END AS txId,
+       CASE WHEN isConflict THEN outcome END AS outcome, count(*) AS count`,
+    parameters,
   );
   return rows.map((row) => ({ ...(row as unknown as Total), count: Number(row.count) }));
 };
+
+// Counting is faster without the states.
+const previewSource = (target: Target, onConflict: OnConflict, states: string) =>
+  `${previewStatement(target, onConflict)} YIELD action, entity, elementId, ${states} conflict, conflictTxId` +
+  (target.selection ? ', txId, outcome' : ' WITH *, null AS txId, null AS outcome');
+
+export const readChanges = (database: string, target: Target, onConflict: OnConflict = 'fail'): Promise<Change[]> =>
+  listChanges(database, previewSource(target, onConflict, 'now, then,'));
 
 // The node itself, or the ends of the relationship.
 export const nodesOf = ({ entity, elementId, now, then }: Change): string[] => {
@@ -189,21 +216,51 @@ const readNodes = async (database: string, ids: string[]): Promise<[string, Enti
   return rows.map(({ n }) => [(n as Node).elementId, n as Node]);
 };
 
-export const readPreview = async (database: string, target: Target): Promise<Preview> => {
-  const changes = await readChanges(database, target);
+// `states` are the databases in which to look for the ends of relationships.
+const withNodes = async (changes: Change[], count: () => Promise<Total[]>, states: string[]): Promise<Preview> => {
   const totals =
     changes.length < mostChanges
-      ? changes.map((change) => ({ ...change, count: 1 }))
-      : await readTotals(database, target);
+      ? changes.map((change) => ({ ...(change as unknown as Total), isConflict: !!change.conflict, count: 1 }))
+      : await count();
   const nodes = new Map<string, Entity>();
   for (const { entity, elementId, now, then } of changes) {
     const known = now ?? then;
     if (entity === 'node' && known) nodes.set(elementId, known);
   }
-  // The nodes are read only for their names, so a failure does not prevent the preview.
-  for (const state of [database, `${database}@${target.txId - 1}`]) {
+  // The nodes are read only for their names, so a failure does not prevent the list.
+  for (const state of states) {
     const unknown = changes.flatMap(nodesOf).filter((id) => !nodes.has(id));
     for (const [id, node] of await readNodes(state, unknown).catch(() => [])) nodes.set(id, node);
   }
   return { changes, totals, nodes };
+};
+
+export const readPreview = async (database: string, target: Target, onConflict: OnConflict): Promise<Preview> =>
+  withNodes(
+    await readChanges(database, target, onConflict),
+    () => countChanges(database, previewSource(target, onConflict, '')),
+    [database, `${database}@${target.txId - 1}`],
+  );
+
+// An empty `to` is the last commit, which is looked up so that all questions concern the same state.
+export const readDifference = async (database: string, from: string, to: string): Promise<Preview> => {
+  const parameters = { from, to: to || BigInt((await readWindow(database)).last) };
+  const source = `CALL db.diff($from, $to) YIELD change AS action, entity, elementId, before AS now, after AS then
+    WITH *, null AS conflict, null AS conflictTxId, null AS txId, null AS outcome`;
+  const count = () => countChanges(database, source, parameters);
+  return withNodes(await listChanges(database, source, parameters), count, [database, `${database}@${from}`]);
+};
+
+export const readRevisions = async (database: string, elementId: string, most: number): Promise<Revision[]> => {
+  const rows = await connections().ask(
+    database,
+    'CALL db.history.entity($elementId) YIELD txId, time, user, metadata, change, before, after RETURN * LIMIT $most',
+    { elementId, most: BigInt(most) },
+  );
+  return rows.map((row) => ({
+    ...(row as unknown as Revision),
+    txId: Number(row.txId),
+    at: timeOf(row.time),
+    metadata: (row.metadata ?? {}) as Parameters,
+  }));
 };

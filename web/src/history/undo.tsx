@@ -1,123 +1,76 @@
 // The undo dialog: previews the changes or names the conflicting later commits, and runs the undo.
+import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
-import { toLiteral } from '../bolt/values';
+import type { Parameters } from '../bolt/connections';
 import { tell, toPresent } from '../database/banner';
 import { isPast } from '../database/name';
 import { database as chosen, refreshDatabase } from '../database/state';
-import { captionOf } from '../query/cell';
 import { changesOf } from '../query/changes';
-import { Label } from '../schema/label';
 import { Action, Points } from '../ui/action';
 import { Button } from '../ui/controls';
-import { Folded } from '../ui/folded';
 import { useLoaded } from '../ui/load';
 import { openDialog } from '../ui/overlay';
-import { capital, list, number, plural } from '../ui/text';
+import { capital, list, number } from '../ui/text';
 import { lookBefore } from './before';
-import { readPreview, targetOf, type Change, type Entity, type Preview, type Total } from './source';
-import { metadataFor, undoStatement, type Target } from './undos';
+import { Changes, summarize } from './changes';
+import { readPreview, targetOf, type Total } from './source';
+import { metadataFor, undoStatement, type OnConflict, type Target } from './undos';
 
-const longest = 120; // the maximum number of characters that are shown of a node's name
-const mostInTheWay = 5; // the maximum number of conflicting commits that the dialog names
+const mostNamed = 5; // the maximum number of commits that a sentence names
 
-const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
-const sum = (totals: Total[]) => totals.reduce((all, { count }) => all + count, 0);
+const verbs = { restore: 'Brings back', revert: 'Gives earlier values to', delete: 'Deletes' };
 
-const consequences = (totals: Total[]) =>
-  Object.entries({ restore: 'Brings back', revert: 'Gives earlier values to', delete: 'Deletes' }).map(
-    ([action, verb]) => {
-      const counts = ['node', 'relationship'].flatMap((entity) => {
-        const count = sum(totals.filter((total) => total.action === action && total.entity === entity));
-        return count ? [plural(count, entity)] : [];
-      });
-      return counts.length > 0 && `${verb} ${list(counts)}.`;
-    },
-  );
+const newestFirst = (txIds: (bigint | null)[]) =>
+  [...new Set(txIds.flatMap((txId) => (txId === null ? [] : [Number(txId)])))].sort((a, b) => b - a);
 
-const Subject = ({ change, nodes }: { change: Change; nodes: Preview['nodes'] }) => {
-  const name = (id = '') => {
-    const node = nodes.get(id);
-    return node && Object.keys(node.properties).length
-      ? cut(captionOf(node.labels ?? [], node.properties))
-      : `node ${id.split(':').at(-1)}`;
-  };
-  const { labels, type, start, end } = nodes.get(change.elementId) ?? change.now ?? change.then ?? {};
-  if (change.entity === 'node')
-    return (
-      <>
-        {labels?.[0] && <Label name={labels[0]} />} <b>{name(change.elementId)}</b>
-      </>
-    );
-  return (
-    <>
-      <b>{name(start)}</b> <code class="note">-[:{type}]→</code> <b>{name(end)}</b>
-    </>
-  );
+const commitsText = (txIds: number[]) => {
+  const more = txIds.length > mostNamed ? [`${number(txIds.length - mostNamed)} more`] : [];
+  return `${txIds.length > 1 ? 'commits' : 'commit'} ${list([...txIds.slice(0, mostNamed), ...more])}`;
 };
 
-const Difference = ({ now, then }: { now: Entity; then: Entity }) => {
-  const fields = ({ labels, properties }: Entity) =>
-    new Map([
-      [':labels', labels?.map((label) => `:${label}`).join('') || undefined],
-      ...Object.entries(properties).map(([key, value]) => [key, toLiteral(value)] as const),
-    ]);
-  const [from, to] = [fields(now), fields(then)];
-  const value = (text?: string) =>
-    text === undefined ? (
-      <i>none</i>
-    ) : (
-      <code>
-        <Folded text={text} />
-      </code>
-    );
-  return (
-    <>
-      {[...new Set([...from.keys(), ...to.keys()])]
-        .filter((key) => from.get(key) !== to.get(key))
-        .map((key) => (
-          <div key={key}>
-            {key === ':labels' ? 'labels' : key}: {value(from.get(key))} → {value(to.get(key))}
-          </div>
-        ))}
-    </>
-  );
+const withOutcome = (totals: Total[], wanted: OnConflict) =>
+  newestFirst(totals.filter(({ isConflict, outcome }) => isConflict && outcome === wanted).map(({ txId }) => txId));
+
+const consequences = (totals: Total[]) => {
+  const [skipped, split] = [withOutcome(totals, 'skip'), withOutcome(totals, 'split')];
+  return [
+    ...summarize(
+      totals.filter(({ isConflict }) => !isConflict),
+      verbs,
+    ),
+    skipped.length > 0 && `Leaves ${commitsText(skipped)} whole.`,
+    split.length > 0 && `Splits ${commitsText(split)}.`,
+  ];
 };
 
-const Values = ({ change: { now, then, conflict } }: { change: Change }) => {
-  if (conflict)
-    return (
-      <span class="bad">{capital(conflict.replace(/^.*? cannot be undone: |\. Undo that one first.*$/g, ''))}</span>
-    );
-  if (now && then) return <Difference now={now} then={then} />;
-  const properties = Object.entries((now ?? then)?.properties ?? {});
-  return (
-    <code>
-      <Folded text={properties.map(([key, value]) => `${key}: ${toLiteral(value)}`).join(', ')} />
-    </code>
-  );
+// Other commits may have come since the preview, so this tells what has really happened.
+const resultText = (name: string, result: Parameters) => {
+  const counts = Object.entries(result).filter(([key]) => /^(nodes|relationships)/.test(key));
+  const changes = changesOf(Object.fromEntries(counts.map(([key, count]) => [key, Number(count)])));
+  const exceptions = Object.entries({ skipped: 'stayed whole', split: 'stayed in part' }).flatMap(([key, words]) => {
+    const txIds = newestFirst((result[key] ?? []) as bigint[]);
+    return txIds.length ? [`${commitsText(txIds)} ${words}`] : [];
+  });
+  const except = exceptions.length ? `, but ${list(exceptions)}` : '';
+  return `${capital(name)} is undone${except}${changes && `: ${changes}`}`;
 };
 
-const Changes = ({ preview: { changes, totals, nodes } }: { preview: Preview }) => (
-  <div>
-    <ul class="changes" tabIndex={0} aria-label="What would change">
-      {changes.map((change, at) => (
-        <li key={at} title={change.elementId}>
-          <span class={change.conflict ? 'bad' : 'note'}>{change.conflict ? 'Conflict' : capital(change.action)}</span>
-          <span>
-            <Subject change={change} nodes={nodes} />
-          </span>
-          <div>
-            <Values change={change} />
-          </div>
-        </li>
-      ))}
-    </ul>
-    {sum(totals) > changes.length && (
-      <p class="note">
-        {number(changes.length)} of {plural(sum(totals), 'change')} are listed.
-      </p>
-    )}
-  </div>
+const choices: Record<OnConflict, string> = {
+  fail: 'Undo nothing',
+  skip: 'Leave each such commit whole, and undo the others',
+  split: 'Split each such commit, which may undo one half of a transfer',
+};
+
+const Choice = ({ chosen, choose }: { chosen: OnConflict; choose: (choice: OnConflict) => void }) => (
+  <fieldset class="on-conflict">
+    <legend>If a commit has a conflict</legend>
+    {(Object.keys(choices) as OnConflict[]).map((choice) => (
+      <label key={choice} class="choice">
+        <input type="radio" name="onConflict" checked={choice === chosen} onChange={() => choose(choice)} />
+        <span>{choices[choice]}</span>
+      </label>
+    ))}
+  </fieldset>
 );
 
 interface Props {
@@ -128,11 +81,7 @@ interface Props {
 }
 
 const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
-  const all = [
-    ...new Set(totals.flatMap(({ conflictTxId }) => (conflictTxId === null ? [] : [Number(conflictTxId)]))),
-  ].sort((a, b) => b - a);
-  const named =
-    all.length > mostInTheWay ? [...all.slice(0, mostInTheWay), `${number(all.length - mostInTheWay)} more`] : all;
+  const all = newestFirst(totals.map(({ conflictTxId }) => conflictTxId));
   if (!all.length)
     return (
       <p class="form-error" role="alert">
@@ -142,7 +91,7 @@ const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
   return (
     <div class="conflicts">
       <p role="alert">
-        <b>{all.length > 1 ? `Commits ${list(named)} are` : `Commit ${all[0]} is`} in the way.</b>{' '}
+        <b>{`${capital(commitsText(all))} ${all.length > 1 ? 'are' : 'is'} in the way.`}</b>{' '}
         {all.length > 1
           ? 'They changed the same data later. Undo them first, the newest first.'
           : 'It changed the same data later. Undo that one first.'}
@@ -158,32 +107,34 @@ const Conflicts = ({ totals, ...props }: Props & { totals: Total[] }) => {
   );
 };
 
+const nameOf = ({ kind, txId }: Target) => (kind === 'selection' ? 'the selection' : `${kind} ${txId}`);
+
 const Undo = (props: Props) => {
   const { database, target, isIncomplete, done } = props;
-  const name = `${target.kind} ${target.txId}`;
-  const inBatches = target.kind === 'statement';
-  const { value: preview, failure } = useLoaded(() => readPreview(database, target), []);
-  const hasConflicts = preview?.changes.some(({ conflict }) => conflict);
-  // A commit between two batches may be undoable only after the later batch, so a statement's undo can always begin.
-  const blocked = hasConflicts && !inBatches;
-  const statement = undoStatement(target);
+  const name = nameOf(target);
+  const inBatches = target.kind !== 'commit';
+  const [onConflict, setOnConflict] = useState<OnConflict>('fail');
+  const { value, failure } = useLoaded(
+    async () => ({ preview: await readPreview(database, target, onConflict), previewed: onConflict }),
+    [onConflict],
+  );
+  const preview = value?.previewed === onConflict ? value.preview : undefined;
+  const blocked = onConflict === 'fail' && preview?.totals.some(({ isConflict }) => isConflict);
+  const hasWork = preview?.totals.some(({ isConflict, action }) => !isConflict && action !== 'keep');
+  const statement = undoStatement(target, onConflict);
   const run = async () => {
     const refresh = async () => {
       await (isPast(chosen.value) ? toPresent() : refreshDatabase());
       done();
     };
-    const [counts] = await connections()
+    const [result] = await connections()
       .write(database, statement, {}, metadataFor(statement))
       .catch(async (error: unknown) => {
         if (inBatches) await refresh().catch(() => {}); // some batches may have been undone
         throw error;
       });
     await refresh();
-    const numbers = Object.entries(counts).flatMap(([key, count]) =>
-      key.startsWith('batches') ? [] : [[key, Number(count)]],
-    );
-    const changes = changesOf(Object.fromEntries(numbers));
-    return `${capital(name)} is undone${changes && `: ${changes}`}`;
+    return resultText(name, result);
   };
   const body = () => {
     if (failure)
@@ -201,25 +152,22 @@ const Undo = (props: Props) => {
     if (!preview.changes.length) return <p>There is nothing to undo: later commits have reversed all of it.</p>;
     return (
       <>
-        {hasConflicts ? (
+        {blocked ? (
           <Conflicts {...props} totals={preview.totals} />
         ) : (
           <Points>
             {[
               ...consequences(preview.totals),
               inBatches
-                ? 'Other commits stay. The undo commits batch by batch, newest first, and can itself be undone.'
+                ? 'Other commits stay. The undo reverses one commit at a time, newest first, and can itself be undone.'
                 : 'Later commits stay. The undo is a new commit, which can itself be undone.',
             ]}
           </Points>
         )}
-        {hasConflicts && inBatches && (
-          <p class="warn">The undo stops at the first batch with a conflict. Run it again to continue from there.</p>
-        )}
         {isIncomplete && (
           <p class="warn">The first batches have left the history, so they cannot be undone and are not counted.</p>
         )}
-        <Changes preview={preview} />
+        <Changes preview={preview} label="What would change" />
       </>
     );
   };
@@ -227,7 +175,7 @@ const Undo = (props: Props) => {
     <Action
       title={blocked ? `${capital(name)} of “${database}” cannot be undone yet` : `Undo ${name} of “${database}”?`}
       act={`Undo ${name}`}
-      statements={preview?.changes.length && !blocked ? [statement] : []}
+      statements={hasWork && !blocked ? [statement] : []}
       run={run}
       danger={preview?.totals.some(({ action }) => action === 'delete')}
       other={
@@ -237,9 +185,10 @@ const Undo = (props: Props) => {
       }
     >
       {body()}
+      {inBatches && (blocked || onConflict !== 'fail') && <Choice chosen={onConflict} choose={setOnConflict} />}
     </Action>
   );
 };
 
 export const openUndo = (props: Props) =>
-  openDialog(`Undo ${props.target.kind} ${props.target.txId}`, <Undo {...props} />, 'wide undo');
+  openDialog(`Undo ${nameOf(props.target)}`, <Undo {...props} />, 'wide undo');

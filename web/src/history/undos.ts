@@ -1,15 +1,28 @@
-// The history records which batch a commit of db.undo.statement has undone. It has no such record for db.undo, so the
+// The history records which commit a commit of db.undo.commits has undone. It has no such record for db.undo, so the
 // page marks that undo in the transaction's metadata.
 import type { Parameters } from '../bolt/connections';
 
-// A single commit, or all batches of the statement that has this id.
+// A single commit, all batches of a statement, or the commits that a filter has found.
 export interface Target {
-  kind: 'commit' | 'statement';
-  txId: number;
+  kind: 'commit' | 'statement' | 'selection';
+  txId: number; // the first commit
+  selection?: string; // for db.undo.commits, in Cypher; absent for a single commit
 }
+export type OnConflict = 'fail' | 'skip' | 'split';
 
-export const undoProcedure = ({ kind }: Target): string => (kind === 'commit' ? 'db.undo' : 'db.undo.statement');
-export const undoStatement = (target: Target): string => `CALL ${undoProcedure(target)}(${target.txId})`;
+// If the history has lost the statement's first batches, the selection has to say where it starts instead.
+export const statementTarget = (txId: number, earliest = 0): Target => ({
+  kind: 'statement',
+  txId,
+  selection: `{statement: ${txId}${txId <= earliest ? `, after: ${earliest}` : ''}}`,
+});
+
+const callOf = ({ txId, selection }: Target, onConflict: OnConflict, suffix: string) =>
+  selection
+    ? `CALL db.undo.commits${suffix}(${selection}${onConflict === 'fail' ? '' : `, {onConflict: '${onConflict}'}`})`
+    : `CALL db.undo${suffix}(${txId})`;
+export const undoStatement = (target: Target, onConflict: OnConflict) => callOf(target, onConflict, '');
+export const previewStatement = (target: Target, onConflict: OnConflict) => callOf(target, onConflict, '.preview');
 
 // Marks a plain call of db.undo, also if the user typed it. Other statements may do more than one undo, and stay
 // unmarked.

@@ -2,20 +2,25 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { go } from '../app/routes';
 import { connections } from '../app/session';
+import { Cypher } from '../cypher/highlight';
 import { database as chosen, refreshDatabase } from '../database/state';
+import { readWindow } from '../history/source';
 import { run, text } from '../query/run';
 import { Button } from '../ui/controls';
+import { useLoaded } from '../ui/load';
 import { closeDialog, openDialog } from '../ui/overlay';
 import { number, plural } from '../ui/text';
 import { importRows, report, rowsWith, type Account, type Write } from './batches';
 import type { Script } from './plan';
 import type { Row } from './table';
+import { newTag, undoCall, type Tag } from './tag';
 
 export interface Job {
   file: string;
   database: string;
   script: Script;
   rows: Row[];
+  tag?: Tag; // set by the first write, and kept when the import goes on
 }
 interface Props {
   job: Job;
@@ -32,6 +37,26 @@ const look = ({ script }: Job) => {
   void run();
 };
 
+const UndoAdvice = ({ database, tag }: { database: string; tag: Tag }) => {
+  const { value: window, failure } = useLoaded(() => readWindow(database), []);
+  if (tag.after === undefined || (!window && !failure) || window?.last === tag.after) return null;
+  if (window && window.earliest > tag.after)
+    return (
+      <p class="note">
+        The import cannot be undone as a whole, because the history no longer reaches back to its start. Before such an
+        import, raise the database’s option <code>history</code>, or create a snapshot.
+      </p>
+    );
+  return (
+    <>
+      <p class="note">To undo the import while the history has it:</p>
+      <pre class="call whole-value">
+        <Cypher text={undoCall(tag)} />
+      </pre>
+    </>
+  );
+};
+
 export const JobView = ({ job, ended, back }: Props) => {
   const { file, database, script, rows } = job;
   const [account, setAccount] = useState<Account>(ended ?? { done: 0, others: [] });
@@ -39,8 +64,11 @@ export const JobView = ({ job, ended, back }: Props) => {
   const wanted = useRef<'on' | 'stop' | 'closed'>('on');
   // A batch that is under way is awaited, so that the account is exact.
   const start = async () => {
-    const write: Write = (statement, parameters, range) =>
-      connections().write(database, statement, parameters, { import: range ? `${file}, ${range}` : file });
+    const write: Write = async (statement, parameters, range) => {
+      job.tag ??= await newTag(database);
+      const metadata = { import: range ? `${file}, ${range}` : file, importId: job.tag.importId };
+      return connections().write(database, statement, parameters, metadata);
+    };
     const batches = importRows(script, rows, write, account);
     let last = account;
     wanted.current = 'on';
@@ -87,6 +115,7 @@ export const JobView = ({ job, ended, back }: Props) => {
           <p key={sentence}>{sentence}</p>
         ))}
       </div>
+      {job.tag && (done > 0 || doubtful) && <UndoAdvice database={database} tag={job.tag} />}
       <footer>
         {back && done === rowsWith(account, 'start', 'end').length && !doubtful && <Button onClick={back}>Back</Button>}
         <Button onClick={closeDialog}>Close</Button>

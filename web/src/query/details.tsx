@@ -1,11 +1,14 @@
 // Details of the selected node or relationship: its properties and what it connects in the graph.
 import type { ComponentChildren } from 'preact';
+import { isGranted } from '../app/rights';
 import { toJsonText, type Node, type Relationship } from '../bolt/values';
+import { presentOf } from '../database/name';
 import { bundlesOf, collapse, mostExpanded, type Bundle } from '../graph/explore';
-import { homeOf } from '../graph/homes';
+import { homeOf, ownId } from '../graph/homes';
 import { selected } from '../graph/selection';
 import { PathButton } from '../graph/tools';
 import { expandSelected, hideSelected } from '../graph/view';
+import { Revisions } from '../history/revisions';
 import { Label } from '../schema/label';
 import { colourOf } from '../schema/look';
 import { Button, IconButton } from '../ui/controls';
@@ -109,7 +112,8 @@ const Counts = ({ relationships }: { relationships: ReturnType<typeof relationsh
 const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
   const counted = useLoaded(() => bundlesOf(result.homes, node.elementId), [result.homes]);
   const relationships = relationshipsOf(result, node.elementId, counted.value ?? []);
-  const isStored = !!homeOf(result.homes, node.elementId);
+  const home = homeOf(result.homes, node.elementId);
+  const isStored = !!home;
   const other = (r: Relationship) =>
     result.graph.nodes.get(r.startNodeElementId === node.elementId ? r.endNodeElementId : r.startNodeElementId)!;
   return (
@@ -139,6 +143,9 @@ const NodeDetails = ({ result, node }: { result: Result; node: Node }) => {
         </>
       }
     >
+      {home && isGranted('past', presentOf(home)) && (
+        <Revisions database={presentOf(home)} elementId={ownId(node.elementId)} version={node.properties} />
+      )}
       {counted.failure && <p class="note">Its relationships cannot be counted: {counted.failure.message}</p>}
       {relationships.map(
         ([type, { all }]) =>
