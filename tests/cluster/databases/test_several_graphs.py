@@ -220,7 +220,7 @@ def test_plans_show_the_parts(admin):
 
 def test_the_recipes_work_across_a_failover(tmp_path):
     page = (ROOT / "docs/develop/several-graphs.md").read_text()
-    report, composite, changes, bring_back = re.findall(r"```cypher\n(.*?);\n```", page, re.DOTALL)
+    report, composite, bring_back = re.findall(r"```cypher\n(.*?);\n```", page, re.DOTALL)
     links = "MATCH (c:Customer {id: 777})-[r]-(o) RETURN labels(c), c.name, type(r), r.n, startNode(r) = c, o.sku ORDER BY r.n"
     with Cluster(tmp_path) as cluster, cluster.driver(auth=AUTH) as driver:
 
@@ -236,11 +236,9 @@ def test_the_recipes_work_across_a_failover(tmp_path):
         before = query(links)
         query("CALL db.snapshot.create('monday')")
         query("MATCH (n) WHERE n.id = 777 OR n.sku = 3 DETACH DELETE n")
-        query("MATCH (p:Product {sku: 1}) SET p.price = 2")
         cluster.leader().kill()
         assert query(report) == [["sales", 1], ["default", 0]]
         assert query(report, "shops") == [["shops.north", 1]]
-        assert query(changes) == [[1, {"sku": 1, "price": 1}, {"sku": 1, "price": 2}], [3, {"sku": 3}, None]]
         for _ in range(2):
             query(bring_back)
             assert query(links) == before[:3]

@@ -224,6 +224,8 @@ class Shop:
                 self.run(text)
                 self.commits = {"41": before, "42": before + 1}
                 continue
+            if "SET OPTION history" in text:  # the reader notes the last commit next
+                self.commits = {"41": self.last_commit()}
             text = re.sub(r"\b(41|42|57)\b", lambda number: str(self.commits.get(number[0], number[0])), text)
             for row in self.run_beside_the_other_client(text.replace("USE default", "USE sales")):
                 self.parameters |= row
@@ -283,3 +285,10 @@ def test_a_recipe_is_safe_beside_another_client_and_restricted_users(shop, recip
         **{f"seen despite DENY {denial}": hidden[denial] & shop.values(name) for name, denial in zip(READERS, DENIALS)},
     }
     assert not {kind: found for kind, found in faults.items() if found}
+
+
+def test_the_recipe_for_a_deployment_shows_and_undoes_its_changes(shop):
+    prices = "MATCH (p:Product) RETURN p.price ORDER BY p.sku"
+    before = shop.run(prices)
+    shop.follow(DOCS / "develop/undo-a-job.md", "tag-review-and-undo-a-deployment")
+    assert shop.parameters["commitsUndone"] == 1 and shop.run(prices) == before
