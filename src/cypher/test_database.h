@@ -209,7 +209,7 @@ class InProcessDatabase {
 
   Result<std::shared_ptr<const PreparedQuery>> prepare(std::string_view text, const graph::GraphView& view,
                                                        const Parameters& parameters = {}) {
-    ExecutionOptions options;  // GCC 12 wrongly reports a temporary as uninitialised
+    ExecutionOptions options;
     options.parameters = parameters;
     Planning planning(options);
     auto prepared = engine_->prepare(text, view, &planning);

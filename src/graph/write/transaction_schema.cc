@@ -38,6 +38,12 @@ bool same_target(const IndexDefinition& a, const IndexDefinition& b) {
          inner_path_of(a) == inner_path_of(b);
 }
 
+Error format_is_too_old(std::string_view what, uint8_t format) {
+  return {ErrorCode::kUnsupported,
+          fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held", what,
+                      format)};
+}
+
 Status check_shape(const IndexDefinition& definition) {
   bool several = definition.kind == IndexKind::kFulltext;
   if (definition.labels_or_types.empty() || definition.keys.empty() ||
@@ -93,6 +99,8 @@ Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<
 Status GraphMutations::State::apply_create_index(IndexDefinition definition, bool has_twin) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
+  if (is_checked() && has_computed_keys(definition.kind) && !writer.may_write(kFormatWithComputedKeys))
+    return format_is_too_old("An index on the items of a list or on an inner key", kFormatWithComputedKeys);
   if (search_terms_of(definition) != SearchTerms::kAbsent)
     set_search_terms(SearchTerms::kComplete, &definition);  // the history may bring back an unfinished backfill
   for (const IndexDefinition& d : writer.catalog().indexes()) {
@@ -140,12 +148,8 @@ Status GraphMutations::State::apply_create_constraint(ConstraintDefinition const
                          constraint.shape.tokens, {}));
   if (constraint.keys.empty() && !is_shape_rule(constraint.kind))
     return Error{ErrorCode::kInvalidArgument, "a constraint needs property keys"};
-  if (is_checked() && needs_format_of_shape_rules(constraint) && !writer.may_write(kFormatWithShapeRules)) {
-    return Error{ErrorCode::kUnsupported,
-                 fmt::format("Graph types and this kind of constraint need format {}: upgrade all members, and call "
-                             "db.bolt.releaseFormat() if it is held",
-                             kFormatWithShapeRules)};
-  }
+  if (is_checked() && needs_format_of_shape_rules(constraint) && !writer.may_write(kFormatWithShapeRules))
+    return format_is_too_old("A graph type or this kind of constraint", kFormatWithShapeRules);
   for (const ConstraintDefinition& c : writer.catalog().constraints()) {
     if (c.name == constraint.name)
       return Error{ErrorCode::kConstraintAlreadyExists, "There already exists a constraint called `" + c.name + "`"};

@@ -8,6 +8,7 @@
 #include "env/posix/thread_runner.h"
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/stored_format.h"
+#include "graph/search/computed_keys.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
 #include "graph/write/databases/kept_backlog.h"
@@ -30,13 +31,16 @@ Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, gr
 uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_count + view.meta().relationship_count; }
 
 // Sets up the database `copy` like the unfinished one in the cluster, however old the backup is. Both then make the
-// same indexes, and accept the same data. The cluster itself refuses the rules for which its format is too old.
+// same indexes, and accept the same data. The cluster itself refuses the schema for which its format is too old.
 Status prepare_copy(replication::SeedWriter& scratch, graph::DatabaseNo source, graph::DatabaseNo copy) {
   const graph::GraphView view(scratch.store().applied().in(source));
-  const bool has_new_rules = std::ranges::any_of(view.catalog().constraints(), graph::needs_format_of_shape_rules);
+  uint8_t format = replication::kPreviousFormat;
+  if (std::ranges::any_of(view.catalog().constraints(), graph::needs_format_of_shape_rules))
+    format = std::max(format, graph::kFormatWithShapeRules);
+  if (std::ranges::any_of(view.catalog().indexes(), graph::has_computed_keys, &graph::IndexDefinition::kind))
+    format = std::max(format, graph::kFormatWithComputedKeys);
   replication::ForkWriter writer(scratch.fork());
-  replication::set_cluster_format(writer.in(0),
-                                  has_new_rules ? graph::kFormatWithShapeRules : replication::kPreviousFormat);
+  replication::set_cluster_format(writer.in(0), format);
   const graph::DatabaseRecord record{.name = std::string(graph::kCopyingSuffix), .number = copy, .copying = true};
   graph::put_database(writer.in(0), record);
   writer.in(0).set_system_record(graph::database_number_key(copy), record.name);

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/error_detail.h"
-#include "cypher/access/database_editor.h"
 #include "cypher/executor/commands/graph_type.h"
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
@@ -194,10 +193,7 @@ class SchemaCommand final : public Operator {
     else check_options(options, definition.kind, what);
     if (!expiry.is_null()) options = Value::map({{std::string(graph::kExpireAfterOption), expiry}});
     if (!options.is_null()) graph::set_options(options, &definition);
-    if (graph::has_computed_keys(definition.kind)) {
-      require_format(context(), graph::kFormatWithComputedKeys, "An index on the items of a list or on an inner key");
-      graph::set_inner_path(command.inner_path, &definition);
-    }
+    if (graph::has_computed_keys(definition.kind)) graph::set_inner_path(command.inner_path, &definition);
 
     const IndexDefinition* same = nullptr;
     for (const IndexDefinition& other : catalog().indexes())
