@@ -30,7 +30,8 @@ DEFINITIONS = [
         "CONSTRAINT sized FOR (d:Doc) REQUIRE d.size > 0, CONSTRAINT tree FOR p = ()-[:CITES]->+() REQUIRE acyclic(p), "
         "CONSTRAINT owned FOR (c:Chunk) REQUIRE COUNT { (c)<-[:HAS]-() } = 1}"
     ),
-    "CREATE (:Doc {size: 1})-[:HAS]->(:Chunk)",
+    "CREATE INDEX FOR (c:Chunk) ON EACH c.tags",
+    "CREATE (:Doc {size: 1})-[:HAS]->(:Chunk {tags: ['a', 'b']})",
     "CALL apoc.custom.declareFunction('floor() :: INTEGER', 'RETURN 0')",
     (
         "CALL apoc.trigger.add('guard', 'UNWIND $createdNodes AS n CALL apoc.util.validate("
