@@ -11,6 +11,7 @@
 #include "graph/access/access_rights.h"
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/proven_rules.h"
+#include "graph/write/indexing/constraint_text.h"
 
 namespace graft::cypher {
 namespace {
@@ -112,20 +113,29 @@ class GraphTypeChange {
     if (std::ranges::count(command_.dropped_constraints, name) == 1) unwrap(context_.writer().drop_constraint(name));
   }
 
+  void check_compatible(const ConstraintDefinition& constraint, const ConstraintDefinition& other) const {
+    const bool has_same_name = !constraint.name.empty() && other.name == constraint.name;
+    if (graph::same_rule(other, constraint) && (has_same_name || constraint.name.empty()))
+      throw_error({ErrorCode::kEquivalentRuleExists,
+                   "An equivalent constraint already exists, '" + constraint_text(catalog(), other) + "'.",
+                   ErrorDetail::kOfConstraint});
+    if (has_same_name)
+      throw_error(ErrorCode::kConstraintNameTaken, "There already exists a constraint called '" + other.name + "'.");
+    ConstraintDefinition alike = constraint;  // key and uniqueness constraints exclude each other
+    if (graph::needs_index(alike.kind) && graph::needs_index(other.kind)) alike.kind = other.kind;
+    if (graph::same_target(other, alike))
+      throw_error(ErrorCode::kConstraintAlreadyExists,
+                  "Constraint already exists: " + constraint_text(catalog(), other));
+  }
+
   void add_named(ConstraintDefinition constraint) {
-    for (const ConstraintDefinition& other : wanted_) {
-      const bool has_same_name = !constraint.name.empty() && other.name == constraint.name;
-      if (graph::same_rule(other, constraint) && (has_same_name || constraint.name.empty()))
-        throw_error({ErrorCode::kEquivalentRuleExists,
-                     "An equivalent constraint already exists, '" + constraint_text(catalog(), other) + "'.",
-                     ErrorDetail::kOfConstraint});
-      if (has_same_name)
-        throw_error(ErrorCode::kConstraintNameTaken, "There already exists a constraint called '" + other.name + "'.");
-      ConstraintDefinition alike = constraint;  // key and uniqueness constraints exclude each other
-      if (graph::needs_index(alike.kind) && graph::needs_index(other.kind)) alike.kind = other.kind;
-      if (graph::same_target(other, alike))
-        throw_error(ErrorCode::kConstraintAlreadyExists,
-                    "Constraint already exists: " + constraint_text(catalog(), other));
+    for (const ConstraintDefinition& other : wanted_) check_compatible(constraint, other);
+    // The primary key of a typed schema stays, although it is no part of the graph type.
+    if (constraint.entity == EntityKind::kNode &&
+        catalog().schema(constraint.entity, constraint.label_or_type) != nullptr) {
+      const std::string primary_key = graph::primary_constraint(catalog(), constraint.label_or_type);
+      for (const ConstraintDefinition& other : catalog().constraints())
+        if (other.name == primary_key) check_compatible(constraint, other);
     }
     const graph::IndexDefinition* index = catalog().index(constraint.name);
     if (index != nullptr &&
