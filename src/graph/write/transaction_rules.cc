@@ -1,6 +1,7 @@
 // The checks of values and of unique indexes, and the notes for the checks at the commit (rules/rule_checker.h).
 
 #include <algorithm>
+#include <chrono>
 
 #include <fmt/format.h>
 
@@ -164,7 +165,11 @@ Status GraphMutations::State::check_notes(ChunkedBytes::Position from, RuleCheck
       if (scope != RuleChecker::Scope::kOwnProperties && writer.has_relationships(note.id))
         return still_connected(note.id);
     } else {
+      const ReplayCost before = writer.cost();
       GRAFT_TRY(rules.check(note));
+      // Only conditions add to the cost. A replay must not be left half done by the meter's exception.
+      if (scope != RuleChecker::Scope::kAllButCycles && writer.cost() > before)
+        WorkMeter::steps(static_cast<size_t>((writer.cost() - before) / std::chrono::microseconds(1)));
     }
   }
   return rules.finish();

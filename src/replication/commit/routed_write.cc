@@ -4,6 +4,7 @@
 
 #include "replication/commit/client_work.h"
 #include "replication/commit/commit_errors.h"
+#include "replication/commit/interruptible_checks.h"
 #include "replication/commit/large_commit.h"
 #include "replication/commit/rerun_policy.h"
 #include "replication/commit/stepped/graph_rewrite.h"
@@ -104,10 +105,15 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
  private:
   using Remedy = RerunPolicy::Remedy;
 
+  static Status check_constraints(ForkTransaction& fork) {
+    graph::GraphTransaction& graph = fork.graph();
+    return check_interruptibly(graph, fork.requester.interruption, [&] { return graph.check_constraints(); });
+  }
+
   void run_triggers(std::unique_ptr<ForkTransaction> fork) {
     const auto ran =
         work_.hook_->before_commit(fork->graph(), ClientWrite::Budget::kWorker, fork->author, fork->requester);
-    const Status checked = ran.ok() ? fork->graph().check_constraints() : Status(ran.error());
+    const Status checked = ran.ok() ? check_constraints(*fork) : Status(ran.error());
     checked.ok() ? choose_commit_route(std::move(fork)) : finish_without_commit(*fork, checked);
   }
 
@@ -122,6 +128,9 @@ class ClientWork::RoutedWrite : public std::enable_shared_from_this<RoutedWrite>
 
   void choose_commit_route(std::unique_ptr<ForkTransaction> fork) {
     if (fork->outlived_term()) return finish(leadership_lost_in_transaction());
+    if (const Status checked = fork->graph().awaits_costly_checks() ? check_constraints(*fork) : Status();
+        !checked.ok())
+      return finish(checked.error());
     Result<std::string> change_set = work_.lane_.admission().admit_fork(
         fork->graph(), work_.chain_.standing_at_head().applied.version.in(database_), work_.limits_.large_bytes);
     if (!change_set.ok()) return finish(change_set.error());

@@ -4,9 +4,11 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "replication/commit/interruptible_checks.h"
 #include "replication/commit/write_limits.h"
 #include "server/statement/admission.h"
 #include "server/statement/orphan_watch.h"
+#include "server/statement/requester.h"
 
 namespace graft::server {
 namespace {
@@ -237,7 +239,11 @@ Result<StatementRunner::Outcome> StatementRunner::execute(graph::GraphTransactio
   };
   Result<bool> ended = false;
   while (ended.ok() && !*ended) ended = pass_rows(*execution, *prepared_, kRowsPerStep, sink, &profile_);
-  Status status = ended.ok() ? transaction.check_before_triggers() : Status(ended.error());
+  replication::Requester requester;
+  if (!budget.applies() && transaction.awaits_costly_checks()) requester = requester_of(setting_, statement_);
+  const auto check = [&] { return transaction.check_before_triggers(); };
+  Status status =
+      ended.ok() ? replication::check_interruptibly(transaction, requester.interruption, check) : Status(ended.error());
   if (status.ok()) return Outcome::kDone;
   failure_cause_ = execution->failure_cause();
   return over_budget_or(std::move(status).error(), budget.time);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error_detail.h"
+#include "replication/commit/interruptible_checks.h"
 #include "replication/commit/write_limits.h"
 #include "server/statement/refusals.h"
 #include "server/transaction/transaction_step.h"
@@ -310,7 +311,9 @@ Status ClientTransaction::check_for_commit() {
   results_.clear();
   graph_->writer->end_statements(Ending::kCommit);
   if (keyed_) GRAFT_TRY(add_receipt());
-  return graph_->writer->graph().check_before_triggers();
+  graph::GraphTransaction& graph = graph_->writer->graph();
+  return replication::check_interruptibly(graph, graph_->writer->requester.interruption,
+                                          [&] { return graph.check_before_triggers(); });
 }
 
 void ClientTransaction::send_commit(std::function<void(Result<replication::Position>)> done) {

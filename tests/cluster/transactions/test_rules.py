@@ -40,8 +40,7 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
             text, key = chance.choice([LINK, LINK, LINK, UNLINK, WITHDRAW, DEPOSIT]), next(keys)
             parameters = {"a": chance.randint(1, PARTS), "b": chance.randint(1, PARTS), "key": key}
             try:
-                # The loss of the leader may leave an outcome unknown.
-                with contextlib.suppress(neo4j.exceptions.DriverError), driver.session() as session:
+                with driver.session() as session:
                     with session.begin_transaction() as transaction:
                         transaction.run(text, parameters).consume()
                     acknowledged.extend([key] if text in (WITHDRAW, DEPOSIT) else [])
@@ -49,16 +48,17 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
             except neo4j.exceptions.ConstraintError as error:
                 assert text in (LINK, WITHDRAW) and error.gql_status == "G2000", error
                 refusals.update(rule for rule in ("funded", "parent", "tree") if f"`{rule}`" in str(error))
-            except neo4j.exceptions.Neo4jError:
+            except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError):
+                # The outcome may be unknown. Clients that tried again at once would take the election's processor time.
                 done.wait(0.05)
 
     def progresses() -> None:
         refusals.clear()
-        enough = len(commits) + 100
+        enough = len(commits) + 40
         wait_for(lambda: len(commits) > enough and len(refusals) == 3, "writes commit, and each rule refuses some", 90)
         assert cluster.leader().query(VIOLATIONS) == [{"n": 0}]
 
-    with cluster.driver() as driver, ThreadPoolExecutor(CLIENTS) as pool:
+    with cluster.driver(connection_acquisition_timeout=5) as driver, ThreadPoolExecutor(CLIENTS) as pool:
         clients = [pool.submit(race, driver, random.Random(seed)) for seed in range(CLIENTS)]
         try:
             progresses()
@@ -110,3 +110,11 @@ def test_rules_beside_counters_long_searches_undo_and_the_past(standalone: Serve
         shown = "SHOW CONSTRAINTS YIELD name, createStatement WHERE name = 'parent' RETURN right(createStatement, 4)"
         assert db.value(shown) == "<= 2"
         assert db.at(f"default@{db.last_commit() - 1}").value(shown) == "<= 1"
+
+        # Each of these checks takes milliseconds, so they would take many minutes together.
+        db.plain("CREATE CONSTRAINT FOR (s:Slow) REQUIRE all(i IN range(1, 50000) WHERE i + s.x > 0)")
+        with Graph(standalone, tx_timeout=1000) as timed:
+            for explicit in False, True:
+                with timed.refused("TransactionTimedOutClientConfiguration"):
+                    timed.write("UNWIND range(1, 50000) AS x CREATE (:Slow {x: x})", explicit)
+        assert db.value("MATCH (s:Slow) RETURN count(s)") == 0

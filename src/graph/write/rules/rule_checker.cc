@@ -6,6 +6,7 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include "base/work_meter.h"
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/lost_pin.h"
 #include "graph/write/rules/entity_rules.h"
@@ -177,6 +178,7 @@ Status RuleChecker::search(const NewPaths& paths) {
     const uint64_t work = forwards.work() + backwards.work();
     if (work < next_look) continue;
     next_look = work + kWorkBetweenLooks;
+    WorkMeter::steps(kWorkBetweenLooks);
     if (writer_.cost() + work * kCostOfWork > max_cost_)
       return Error{ErrorCode::kTimeout, "too much to search while others wait"};
     if (writer_.cancelled()) return lost_pin(graph());
