@@ -198,7 +198,10 @@ graph::ConditionOutcome test_with_cache(const graph::RuleShape& rule, std::span<
       return {.error = error.message};
     }
   }
-  return found->second->test(values);
+  graph::ConditionOutcome outcome = found->second->test(values);
+  // The message was allocated on the condition's account, where the messages would add up to its memory limit.
+  if (!outcome.error.empty()) compiled.erase(found);
+  return outcome;
 }
 
 }  // namespace
