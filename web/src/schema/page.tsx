@@ -280,9 +280,9 @@ const Rules = ({ all }: { all: Schema }) => {
               </th>
               <td>{kindOf(rule.type)}</td>
               <td>
-                {rule.labelsOrTypes?.map((name) =>
-                  rule.entityType === 'NODE' ? <Label key={name} name={name} /> : <code key={name}>{name}</code>,
-                )}{' '}
+                {rule.entityType === 'NODE'
+                  ? rule.labelsOrTypes?.map((name) => <Label key={name} name={name} />)
+                  : rule.labelsOrTypes && <code>{rule.labelsOrTypes.join('|')}</code>}{' '}
                 <Requirement rule={rule} />
               </td>
               <td>{index ? <State index={index} /> : 'holds'}</td>
