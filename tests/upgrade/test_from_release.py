@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 
+import neo4j
+import pytest
 from application import Application
 from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
 from test_rollbacks import add_standby, data_of, restore, write
@@ -94,6 +96,17 @@ def lead(cluster, server):
     wait_for(leads, f"node {server.node_id} leads")
 
 
+def assert_rules_need_the_format(leader):
+    for statement in (
+        "ALTER CURRENT GRAPH TYPE ADD {(:Unused => {key :: INTEGER})}",
+        "ALTER CURRENT GRAPH TYPE SET {(:Unused => :Other)}",
+        "CREATE CONSTRAINT FOR (i:item) REQUIRE i.key >= 0",
+        "CREATE CONSTRAINT FOR p = ()-[:UNUSED]->+() REQUIRE acyclic(p)",
+    ):
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="need format 10"):
+            leader.write(statement)
+
+
 def test_there_and_back_and_there_under_load(tmp_path, old):
     with Daemons(tmp_path, old) as cluster:
         first = cluster.servers[1]
@@ -115,6 +128,8 @@ def test_there_and_back_and_there_under_load(tmp_path, old):
                     with server.driver() as driver, driver.session() as session, session.begin_transaction() as tx:
                         tx.run(f"DROP INDEX {name}").consume()  # both versions must derive the same history
                         tx.run(create + " OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}").consume()
+                    if programs is NEW and before < 10:
+                        assert_rules_need_the_format(server)
                     application.wait_progress()
                     application.check_members()
                 assert cluster.formats() == {f"{before}, held"}

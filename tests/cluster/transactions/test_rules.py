@@ -48,7 +48,7 @@ def test_racing_clients_break_no_rule_while_the_leader_is_killed(cluster: Cluste
             except neo4j.exceptions.ConstraintError as error:
                 assert text in (LINK, WITHDRAW) and error.gql_status == "G2000", error
                 refusals.update(rule for rule in ("funded", "parent", "tree") if f"`{rule}`" in str(error))
-            except (neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError):
+            except neo4j.exceptions.Neo4jError, neo4j.exceptions.DriverError:
                 # The outcome may be unknown. Clients that tried again at once would take the election's processor time.
                 done.wait(0.05)
 
