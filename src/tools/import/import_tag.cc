@@ -18,7 +18,10 @@ Result<std::vector<std::string>> describe_new_import(Client& client) {
   std::vector<std::string> texts{fmt::format("{:016x}", env::KernelRandom().next()), "", ""};
   const auto window = client.rows_with_retries(kHistoryWindow, {});
   if (!window.ok() && is_retryable(window.error().code)) return window.error();
-  if (window.ok()) texts[1] = std::to_string(window->at(0)[1].as_integer());
+  // An older server has the history, but not the procedure.
+  const auto undo = client.rows_with_retries("SHOW PROCEDURES YIELD name WHERE name = 'db.undo.commits'", {});
+  if (!undo.ok() && is_retryable(undo.error().code)) return undo.error();
+  if (window.ok() && undo.ok() && !undo->empty()) texts[1] = std::to_string(window->at(0)[1].as_integer());
   // With the user's name, the selection needs no right to see other users' metadata.
   const auto user = client.rows_with_retries("SHOW CURRENT USER YIELD user", {});
   if (user.ok() && !user->empty() && user->front()[0].type() == graph::ValueType::kString)
