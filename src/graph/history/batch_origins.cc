@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "graph/history/undo_mark.h"
+
 namespace graft::graph {
 
 Result<RecordedCommit> read_commit(HistoryCursor& history, TxId tx) {
   CommitSummary summary;
   if (!history.seek(tx) || !open_fragment(history.fragment(), &summary)) return damaged_history();
-  return RecordedCommit{decode_origin(summary.origin, 0).author, summary.events(), !summary.schema_changes.empty()};
+  RecordedCommit commit{decode_origin(summary.origin, 0).author, summary.events(), !summary.schema_changes.empty()};
+  commit.is_undo = commit.author.batch.undone_tx != 0 || has_undo_mark(summary.origin);
+  return commit;
 }
 
 Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version) {

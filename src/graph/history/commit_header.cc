@@ -4,8 +4,30 @@
 
 #include "base/codec.h"
 #include "env/stored_time.h"
+#include "graph/history/undo_mark.h"
 
 namespace graft::graph {
+namespace {
+
+// Missing fields decode as empty.
+RecordOrigin read_origin(ByteReader& in, uint64_t commit_time_us) {
+  RecordOrigin origin;
+  origin.author.user = in.bytes();
+  origin.author.metadata = in.bytes();
+  origin.member = in.varint();
+  origin.author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
+  origin.author.client = in.bytes();
+  origin.author.server = in.bytes();
+  origin.author.impersonator = in.bytes();
+  origin.author.identity_hash = in.u64();
+  if (!origin.author.impersonator.empty()) origin.author.impersonator_hash = in.u64();
+  origin.author.batch.token = in.u64();
+  origin.author.batch.first_tx = in.varint();
+  origin.author.batch.undone_tx = in.varint();
+  return origin;
+}
+
+}  // namespace
 
 HistoryOptions history_options(const DatabaseOptions& options) {
   constexpr uint64_t kHour = 3600, kGigabyte = uint64_t{1} << 30;
@@ -15,7 +37,9 @@ HistoryOptions history_options(const DatabaseOptions& options) {
           options.history.bytes.value_or(streams ? 2 * kGigabyte : kGigabyte)};
 }
 
-void encode_header(const CommitHeader& header, std::string* out) {
+void encode_header(const CommitHeader& header, std::string* out) { encode_header(header, false, out); }
+
+void encode_header(const CommitHeader& header, bool is_undo, std::string* out) {
   static const CommitAuthor kCluster;
   const CommitAuthor& author = header.author != nullptr ? *header.author : kCluster;
   ByteWriter w(out);
@@ -27,7 +51,8 @@ void encode_header(const CommitHeader& header, std::string* out) {
   w.bytes(author.user);
   w.bytes(author.metadata);
   const bool has_details = header.options.capture != Enrichment::kOff || !author.impersonator.empty();
-  const bool has_hashes = !author.impersonator.empty() || author.identity_hash != 0 || author.batch.token != 0;
+  const bool has_batch = author.batch.token != 0 || is_undo;
+  const bool has_hashes = !author.impersonator.empty() || author.identity_hash != 0 || has_batch;
   if (!has_details && !has_hashes) return;
   const CommitAuthor& details = has_details ? author : kCluster;
   w.varint(has_details ? header.member : 0);
@@ -39,10 +64,11 @@ void encode_header(const CommitHeader& header, std::string* out) {
   w.bytes(author.impersonator);
   w.u64(author.identity_hash);
   if (!author.impersonator.empty()) w.u64(author.impersonator_hash);
-  if (author.batch.token == 0) return;
+  if (!has_batch) return;
   w.u64(author.batch.token);
   w.varint(author.batch.first_tx);
   w.varint(author.batch.undone_tx);
+  if (is_undo) w.u8(1);
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -60,21 +86,14 @@ std::optional<DecodedHeader> decode_header(std::string_view bytes) {
 }
 
 RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
-  ByteReader in(bytes);  // missing fields decode as empty
-  RecordOrigin origin;
-  origin.author.user = in.bytes();
-  origin.author.metadata = in.bytes();
-  origin.member = in.varint();
-  origin.author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
-  origin.author.client = in.bytes();
-  origin.author.server = in.bytes();
-  origin.author.impersonator = in.bytes();
-  origin.author.identity_hash = in.u64();
-  if (!origin.author.impersonator.empty()) origin.author.impersonator_hash = in.u64();
-  origin.author.batch.token = in.u64();
-  origin.author.batch.first_tx = in.varint();
-  origin.author.batch.undone_tx = in.varint();
-  return origin;
+  ByteReader in(bytes);
+  return read_origin(in, commit_time_us);
+}
+
+bool has_undo_mark(std::string_view origin) {
+  ByteReader in(origin);
+  read_origin(in, 0);
+  return in.u8() == 1;
 }
 
 }  // namespace graft::graph

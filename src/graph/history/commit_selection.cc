@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <absl/container/flat_hash_set.h>
+#include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 
 #include "base/check.h"
@@ -53,7 +53,7 @@ Result<TxId> start_of(const CommitSelection& selection, const HistoryState& wind
   if (!selection.tx_ids) return start;
   for (const TxId tx : *selection.tx_ids)
     if (!selection.after || tx > *selection.after) GRAFT_TRY(check_in_window(window, static_cast<int64_t>(tx)));
-  return std::max(start, selection.tx_ids->empty() ? window.last_tx : selection.tx_ids->front() - 1);
+  return std::max(start, selection.tx_ids->empty() ? window.last_tx : std::max<TxId>(selection.tx_ids->front(), 1) - 1);
 }
 
 CommitSelection::Match match_commit(const CommitSelection& selection, TxId statement_id, TxId tx,
@@ -104,12 +104,15 @@ Result<SelectedCommits> select_commits(const storage::PageReader& history, const
   }
   GRAFT_TRY_ASSIGN(const TxId start, start_of(selection, window, selected.statement_id));
 
-  absl::flat_hash_set<TxId> undone;  // by the later commits that have not been undone themselves
+  absl::flat_hash_map<TxId, TxId> undo_of;  // only the undos that have not been undone themselves
   for (TxId tx = window.last_tx; tx > start; --tx) {
     WorkMeter::steps(8);
     GRAFT_TRY_ASSIGN(const RecordedCommit commit, read_commit(cursor, tx));
-    const bool is_undone = undone.erase(tx) != 0;
-    if (commit.author.batch.undone_tx != 0 && !is_undone) undone.insert(commit.author.batch.undone_tx);
+    const auto undo = undo_of.extract(tx);
+    const bool is_undone = !undo.empty();
+    if (is_undone) selected.cancelled.insert({tx, undo.mapped()});
+    else if (commit.author.batch.undone_tx != 0) undo_of.emplace(commit.author.batch.undone_tx, tx);
+    if (commit.is_undo) selected.undos.insert(tx);
     const CommitSelection::Match match = match_commit(selection, selected.statement_id, tx, commit.author);
     if (match == kYes && tx > selected.end) ++selected.newer;
     if (match == kNo || tx > selected.end) continue;

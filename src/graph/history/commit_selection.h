@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/flat_hash_set.h>
+
 #include "graph/history/history_table.h"
 
 namespace graft::graph {
@@ -40,6 +42,10 @@ struct SelectedCommits {
   size_t newer = 0;                  // the commits that only CommitSelection::fixed_end excludes
   TxId statement_id = 0;             // these two are set only for CommitSelection::statement
   uint64_t statement_token = 0;
+
+  // These two cover all commits after the selection's start, whether selected or not.
+  absl::flat_hash_set<TxId> undos;
+  absl::flat_hash_set<TxId> cancelled;  // each commit that is recorded as undone, and its undo
 };
 
 // `window` is the readable part of the history. Fails with kArgument if the selection's start or a named commit is

@@ -18,8 +18,8 @@ constexpr uint64_t kAllowedBytesPerEvent = 4096;
 SelectionUndo::SelectionUndo(const GraphView& start, const SelectedCommits& selected, Purpose purpose,
                              OnConflict on_conflict, uint64_t memory_bytes)
     : history_(std::make_shared<RetainedHistory>(start)),
+      selected_(selected),
       pending_(selected.pending),
-      statement_token_(selected.statement_token),
       purpose_(purpose),
       on_conflict_(on_conflict),
       group_events_(memory_bytes / kAllowedBytesPerEvent) {}
@@ -63,13 +63,14 @@ Status SelectionUndo::follow(const GraphView& present) {
     WorkMeter::steps(1);
     GRAFT_TRY_ASSIGN(const RecordedCommit commit, read_commit(history, tx));
     const BatchOrigin& origin = commit.author.batch;
-    if (statement_token_ != 0 && origin.token == statement_token_)
+    if (origin.token != 0 && origin.token == selected_.statement_token)
       return Error{ErrorCode::kProcedureCallFailed, "The statement has committed another batch during the undo."};
     if (is_pending(origin.undone_tx)) {
       new_undos_.insert(tx);
       newly_undone_.insert(origin.undone_tx);
     } else {
       has_other_commits = true;
+      if (commit.is_undo) other_undos_.insert(tx);
     }
   }
   if (scope_ == nullptr || !has_other_commits) return {};
@@ -134,7 +135,30 @@ Status SelectionUndo::add_event(const EncodedEvent& event, TxId tx, LaterEvents:
   // The undo of a commit changes only what that commit has changed, so the summary would learn nothing from it.
   if (new_undos_.contains(tx)) return {};
   if (purpose_ == Purpose::kPreview && is_pending(tx)) GRAFT_TRY(assume_undone(event, tx, end));
+  GRAFT_TRY(note_update(event, tx));
   return scope_->later.add(event, tx, end);
+}
+
+Status SelectionUndo::note_update(const EncodedEvent& encoded, TxId tx) {
+  if (operation_of(encoded.type) != Operation::kUpdate || !scope_->watched.changed.contains(encoded.entity()) ||
+      !stays(tx))
+    return {};
+  Event event;
+  if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
+  const bool is_undo = selected_.undos.contains(tx) || other_undos_.contains(tx);
+  const auto note = [&](UndoScope::LastUpdates& updates, uint32_t token) {
+    if (UndoScope::LastUpdate& last = updates[{event.entity, token}]; last.tx < tx) last = {tx, is_undo};
+  };
+  for (const auto& [key, old] : event.before) note(scope_->property_updates, key);
+  for (const std::vector<LabelId>* labels : {&event.labels_removed, &event.labels_added})
+    for (const LabelId label : *labels) note(scope_->label_updates, label);
+  return {};
+}
+
+// A pending commit is asked about only after its step.
+bool SelectionUndo::stays(TxId tx) const {
+  if (!is_pending(tx)) return !selected_.cancelled.contains(tx);
+  return purpose_ == Purpose::kPreview ? skipped_.contains(tx) : !newly_undone_.contains(tx);
 }
 
 Status SelectionUndo::assume_undone(const EncodedEvent& event, TxId tx, LaterEvents::End end) {

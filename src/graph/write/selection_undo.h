@@ -51,18 +51,21 @@ class SelectionUndo {
   Status begin_group();
   Status find_overlapping_commits();
   Status add_event(const EncodedEvent& event, TxId tx, LaterEvents::End end);
+  Status note_update(const EncodedEvent& encoded, TxId tx);
+  bool stays(TxId tx) const;
   Status assume_undone(const EncodedEvent& event, TxId tx, LaterEvents::End end);
   UndoStep::Outcome outcome_of(const UndoVerdict& verdict) const;
   bool is_pending(TxId tx) const;
 
   const std::shared_ptr<RetainedHistory> history_;
+  const SelectedCommits& selected_;
   const std::vector<SelectedCommits::Commit>& pending_;
-  const uint64_t statement_token_;
   const Purpose purpose_;
   const OnConflict on_conflict_;
   const uint64_t group_events_;
   size_t taken_ = 0;                                    // by next_commit()
   absl::flat_hash_set<TxId> new_undos_, newly_undone_;  // since the start
+  absl::flat_hash_set<TxId> other_undos_;               // since the start, of commits that are not pending
 
   // What the steps of a preview have left in place.
   absl::flat_hash_set<TxId> skipped_;

@@ -13,6 +13,7 @@
 #include "graph/history/event_values.h"
 #include "graph/history/time_limit.h"
 #include "graph/read/pair_unique.h"
+#include "graph/read/stored_format.h"
 
 namespace graft::graph {
 namespace {
@@ -47,6 +48,16 @@ uint64_t hash_of_property(const Value& value) {
   std::string bytes;
   encode_value(value, &bytes);
   return checksum64(bytes);
+}
+
+// Returns the commit that has written the present value on purpose, if there is one. In an older format db.undo
+// leaves no mark, so the advice to undo that commit would lead in a circle.
+std::optional<TxId> rewriter_of(const GraphView& view, const UndoScope::LastUpdates& updates, EntityRef entity,
+                                uint32_t token) {
+  const auto last = updates.find(std::pair(entity, token));
+  if (last == updates.end() || last->second.is_undo) return std::nullopt;
+  if (!may_write_format(view.unrecorded(), kFormatWithProtectedHistory)) return std::nullopt;
+  return last->second.tx;
 }
 
 }  // namespace
@@ -148,10 +159,12 @@ std::optional<UndoConflict> UndoPlan::property_conflict(EntityRef entity, Proper
   const LaterChanges& changes = later(entity);
   const auto found = changes.properties.find(key);
   const bool listed = found != changes.properties.end();
-  if (listed ? identical(now, found->second.value) : !changes.complete || now.is_null()) return std::nullopt;
-  return in_the_way(
-      listed ? writer_of(entity, key) : changes.existence,
-      fmt::format("changed the property `{}` of {}", view_->catalog_data().property_key_name(key), name_of(entity)));
+  const bool is_same = listed ? identical(now, found->second.value) : !changes.complete || now.is_null();
+  std::optional<TxId> writer = rewriter_of(*view_, scope_->property_updates, entity, key);
+  if (!is_same) writer = listed ? writer_of(entity, key) : changes.existence;
+  if (!writer) return std::nullopt;
+  return in_the_way(*writer, fmt::format("changed the property `{}` of {}",
+                                         view_->catalog_data().property_key_name(key), name_of(entity)));
 }
 
 std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label) const {
@@ -159,10 +172,12 @@ std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label)
   const LaterChanges& changes = later(EntityRef::node(node));
   const auto found = changes.labels.find(label);
   const bool listed = found != changes.labels.end();
-  if (listed ? now == found->second.value : !changes.complete || !now) return std::nullopt;
-  return in_the_way(listed ? found->second.first : changes.existence,
-                    fmt::format("changed the label `{}` of {}", view_->catalog_data().label_name(label),
-                                name_of(EntityRef::node(node))));
+  const bool is_same = listed ? now == found->second.value : !changes.complete || !now;
+  std::optional<TxId> writer = rewriter_of(*view_, scope_->label_updates, EntityRef::node(node), label);
+  if (!is_same) writer = listed ? found->second.first : changes.existence;
+  if (!writer) return std::nullopt;
+  return in_the_way(*writer, fmt::format("changed the label `{}` of {}", view_->catalog_data().label_name(label),
+                                         name_of(EntityRef::node(node))));
 }
 
 std::optional<Event> UndoPlan::remainder_of(const Event& event) const {

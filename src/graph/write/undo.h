@@ -6,6 +6,9 @@
 // A later commit conflicts with an undo only if its effect is still present. Commits can therefore be undone one by
 // one, newest first. A conflict names the first commit that brought about the present state. The last such commit may
 // be an undo, and the advice to undo that one would lead in a circle.
+//
+// In a selection, a later commit is also in the way if it has written the same value anew, unless that commit is an
+// undo. A job's commits lie among many others, and flags and counters often return to an earlier value.
 
 #include <memory>
 #include <optional>
@@ -35,6 +38,14 @@ struct UndoScope {
   WatchedEntities watched;
   LaterEvents later{watched};  // all commits after the one that is undone next
   RewoundGraph state{watched};
+
+  // Only for a selection: among the later commits that stay, the last one that has updated a property or label.
+  struct LastUpdate {
+    TxId tx = 0;
+    bool is_undo = false;
+  };
+  using LastUpdates = absl::flat_hash_map<std::pair<EntityRef, uint32_t>, LastUpdate>;
+  LastUpdates property_updates, label_updates;
 
   // The remaining fields only name the commit in a conflict's message, and are brought up to date on demand.
   struct PropertyChange {

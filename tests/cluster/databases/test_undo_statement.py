@@ -253,7 +253,7 @@ def play_selection(server, driver, dice, seen):
     for _ in range(dice.randint(6, 16)):
         ops = [
             {"kind": dice.randrange(len(CHANGES)), "a": dice.randint(1, 7), "b": dice.randint(1, 7), "value": value}
-            for value in dice.sample(range(1000), dice.randint(1, 5))
+            for value in dice.sample(range(5), dice.randint(1, 5))
         ]
         write(dice.choice(["bad", "bad", "good"]), dice.choice(["robot", "robot", None]), ops)
     history = db.run("CALL db.history() YIELD txId, time, user, metadata WHERE txId > 1 RETURN * ORDER BY txId")
@@ -375,6 +375,32 @@ def test_a_conflict_changes_nothing_until_its_cause_is_gone(db):
     db.run("CALL db.undo(6)")
     (counts,) = db.run(UNDO, id=5)
     assert (counts["batches"], counts["batchesUndone"], db.bikes()) == (5, 5, 0)
+
+
+@pytest.mark.parametrize(
+    ("block", "unblock"), [("SET b.blocked = true", "SET b.blocked = false"), ("SET b:X", "REMOVE b:X")]
+)
+def test_a_later_commit_that_writes_the_jobs_value_anew_is_a_conflict_until_it_is_undone(db, block, unblock):
+    db.run("CREATE (:Bike {blocked: false})")
+    before, job = db.content(), {"after": 0, "metadata": {"job": "bad"}}
+    for change, name in (block, "bad"), (unblock, "good"), (block, "good"):
+        db.run(f"MATCH (b:Bike) {change}", {"job": name})
+    blocked = db.content()
+    db.run(f"MATCH (b:Bike) {unblock}", {"job": "bad"})
+    assert db.refusal(UNDO_COMMITS, selection=job, choice="fail").startswith("Commit 2 cannot be undone: commit 4 has")
+    for _ in range(2):  # the second call also finds the undo of commit 5
+        assert db.undo(job, "skip")["skipped"] == [2] and db.content() == blocked
+    db.run("CALL db.undo(4)")
+    db.run("CALL db.undo(3)")
+    assert db.undo(job)["commitsUndone"] == 1 and db.content() == before
+
+
+def test_a_skipped_commit_stays_whole_although_an_earlier_one_wrote_the_same_value(db):
+    db.run("CREATE (:Bike {price: 1})")
+    for change in "b.price = 2", "b.price = 3", "b.price = 2, b.color = 'red'", "b.color = 'blue'":
+        db.run(f"MATCH (b:Bike) SET {change}")
+    assert db.undo({"after": 1, "txIds": [0, 2, 3, 4]}, "skip")["skipped"] == [4, 3, 2]
+    assert db.value("MATCH (b:Bike) RETURN b.price") == 2
 
 
 @pytest.mark.parametrize("rule", ["b.id IS UNIQUE", "b.color IS NOT NULL"])

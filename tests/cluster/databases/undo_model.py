@@ -15,12 +15,20 @@ def facts_of(run):
     return facts
 
 
-def reversible_part(now, before, after):
-    """Returns the entities as the undo of one commit would leave them, and whether a change has to stay."""
+def updated_facts(before, after):
+    both = before.keys() & after.keys()
+    return {(id, key) for id in both for key in before[id] | after[id] if before[id].get(key) != after[id].get(key)}
+
+
+def reversible_part(now, before, after, kept):
+    """Returns the entities as the undo of one commit would leave them, and whether a change has to stay. `kept` has the
+    facts that later commits have updated, as far as those commits stay."""
     result, has_conflict = {}, False
     for id in before.keys() & after.keys():
         changed = {key for key in before[id] | after[id] if before[id].get(key) != after[id].get(key)}
-        intact = {key for key in changed if id in now and now[id].get(key) == after[id].get(key)}
+        intact = {
+            key for key in changed if id in now and now[id].get(key) == after[id].get(key) and (id, key) not in kept
+        }
         has_conflict |= intact != changed
         if intact:
             merged = now[id] | {key: before[id].get(key) for key in intact}
@@ -31,7 +39,7 @@ def reversible_part(now, before, after):
         else:
             has_conflict = True
     created = (after.keys() - before.keys()) & now.keys()
-    untouched = {id for id in created if now[id] == after[id]}
+    untouched = {id for id in created if now[id] == after[id]} - {id for id, _ in kept}
     needed = {end for id in now.keys() - untouched for end in now[id][ENDS]}
     return result | dict.fromkeys(untouched - needed), has_conflict or untouched - needed != created
 
@@ -48,11 +56,14 @@ class UndoModel:
 
     def undo(self, selected, splits):
         """Returns the graph after the undo, and the outcome of each commit that has something to undo, newest first."""
-        now, outcomes = self.facts, {}
-        for tx in sorted(selected, reverse=True):
-            part, has_conflict = reversible_part(now, *self.commits[tx])
-            if has_conflict and not (splits and part):
+        now, outcomes, kept = self.facts, {}, set()
+        for tx in sorted(self.commits, reverse=True):
+            part, has_conflict = reversible_part(now, *self.commits[tx], kept)
+            if tx not in selected:
+                kept |= updated_facts(*self.commits[tx])
+            elif has_conflict and not (splits and part):
                 outcomes[tx] = "skip"
+                kept |= updated_facts(*self.commits[tx])
             elif part:
                 outcomes[tx] = "split" if has_conflict else "undo"
                 now = {id: facts for id, facts in (now | part).items() if facts is not None}

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "graph/catalog/schema_lookup.h"
 #include "graph/history/schema_changes.h"
+#include "graph/history/undo_mark.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/undo_objects.h"
@@ -137,12 +138,13 @@ void for_each_changed_entity(const UndoLog& undo, F visit) {
 }
 
 // Begins a change set. The header points into *buffer.
-std::optional<DecodedHeader> begin_change_set(const CommitHeader* header, std::string* buffer, std::string* out) {
+std::optional<DecodedHeader> begin_change_set(const CommitHeader* header, const CommitEffects& effects,
+                                              std::string* buffer, std::string* out) {
   ByteWriter w(out);
   w.u8(kChangeSetFormat);
-  if (header == nullptr) return std::nullopt;
+  if (header == nullptr || !effects.concerns_history()) return std::nullopt;
   buffer->clear();
-  encode_header(*header, buffer);
+  encode_header(*header, effects.is_undo, buffer);
   w.u8(static_cast<uint8_t>(ChangeKind::kCommitHeader));
   w.bytes(*buffer);
   return decode_header(*buffer);
@@ -207,7 +209,7 @@ bool HistoryCapture::draft_record(Enrichment mode, uint64_t max_bytes) {
 
 void HistoryCapture::end_commit(const CommitHeader* header, std::string* out) {
   const CommitEffects effects = effects_of(undo_, writer_);
-  capture(effects, begin_change_set(effects.concerns_history() ? header : nullptr, &header_bytes_, out));
+  capture(effects, begin_change_set(header, effects, &header_bytes_, out));
 }
 
 bool HistoryCapture::end_huge_commit(const CommitHeader& header, absl::FunctionRef<void(const RecordPart&)> visit) {
@@ -216,7 +218,7 @@ bool HistoryCapture::end_huge_commit(const CommitHeader& header, absl::FunctionR
   if (!draft_events(header.options.capture)) return true;
   undo_.clear();  // the record's parts reuse this space
   header_bytes_.clear();
-  encode_header(header, &header_bytes_);
+  encode_header(header, effects.is_undo, &header_bytes_);
   const std::optional<DecodedHeader> decoded = decode_header(header_bytes_);
   GRAFT_CHECK(decoded.has_value());
   for_each_record_part(*decoded, effects, events_, [&](const RecordPart& part) {
@@ -280,7 +282,7 @@ void HistoryCapture::end_held_commit(const GraphView& head, const CommitHeader* 
   if (held_->catalog_before != nullptr)  // the format may have risen since
     note_schema_changes(*held_->catalog_before, writer_.catalog(), head, &effects);
   adopt_history(writer_.fork(), head.reader());
-  if (const auto decoded = begin_change_set(effects.concerns_history() ? header : nullptr, &header_bytes_, out)) {
+  if (const auto decoded = begin_change_set(header, effects, &header_bytes_, out)) {
     const GraphView after(writer_.graph(), nullptr);
     if (effects.needs_events(decoded->options)) refresh_held_events(decoded->options.capture, head, after);
     record_commit(writer_.fork(), *decoded, effects, held_->events, after, head);
