@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "cypher/expression/mentions.h"
 #include "cypher/procedures/search_clause.h"
 #include "cypher/semantic/analyzer_impl.h"
 
@@ -27,6 +28,24 @@ std::optional<graph::EntityKind> searched_entity(const MatchClause& match) {
   return std::nullopt;
 }
 
+bool is_property_of(const Expr* e, const std::string& variable) {
+  return e->kind == ExprKind::kProperty && e->children[0]->kind == ExprKind::kVariable &&
+         e->children[0]->name == variable;
+}
+
+// The names of the nodes and relationships in the predicate, also those that its own patterns declare.
+std::vector<std::string> entity_names_in(const Expr* predicate, const std::vector<SlotInfo>& slots) {
+  SlotSet mentioned;
+  collect_slots(predicate, &mentioned);
+  mentioned.erase(kNoSlot);
+  std::vector<std::string> names;
+  for (const Slot slot : mentioned) {
+    const SlotInfo& info = slots[static_cast<size_t>(slot)];
+    if (!info.anonymous && info.kind != SlotKind::kValue) names.push_back(info.name);
+  }
+  return names;
+}
+
 }  // namespace
 
 Expr* Analyzer::constant(graph::Value value, Position position) {
@@ -41,6 +60,17 @@ void Analyzer::search_predicate(SearchSubclause* search, Scope scope) {
   search->candidate = new_slot(search->variable, nodes ? SlotKind::kNode : SlotKind::kRelationship);
   declare(&scope, search->variable, search->candidate, type_of(nodes ? kNodeMask : kRelationshipMask),
           search->position);
+  // The filters `n.flag` and `NOT n.flag` are comparisons, which values of other types do not pass.
+  for (std::vector<Expr**> parts = {&search->where}; !parts.empty();) {
+    Expr*& part = *parts.back();
+    parts.pop_back();
+    const bool negated = part->kind == ExprKind::kNot;
+    if (part->kind == ExprKind::kAnd) {
+      for (Expr*& child : part->children) parts.push_back(&child);
+    } else if (Expr* flag = negated ? part->children[0] : part; is_property_of(flag, search->variable)) {
+      part = make(ExprKind::kEqual, part->position, {flag, constant(graph::Value::boolean(!negated), part->position)});
+    }
+  }
   predicate(search->where, scope, "SEARCH");
 }
 
@@ -91,6 +121,13 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   }
   if (!search.score.empty()) declare(&chain->scope, search.score, score, type_of(kFloatMask), search.score_position);
   match(c, &chain->scope);
+  // A pattern in the predicate would take such a name for a new variable, and so match any user instead of the one.
+  for (const std::string& name : entity_names_in(search.where, out_.slots)) {
+    if (name == search.variable || before.contains(name) || !chain->scope.contains(name)) continue;
+    fail("The WHERE inside SEARCH cannot use `" + name + "` of the same MATCH, because the search comes first: bind `" +
+             name + "` in an earlier MATCH, or choose another name",
+         search.where->position);
+  }
   if (!std::exchange(c->optional, false)) {
     chain->clauses.insert(chain->clauses.end(), {call, c});
     return;
