@@ -104,7 +104,8 @@ Expr* subplan_of(PlanStream* inner, const SlotSet& arguments, Slot column, PlanD
 
 }  // namespace
 
-// As in Neo4j, `n.k > rand()` compares all entities with one value for each incoming row.
+// An operand that does not depend on the candidate is computed once for each incoming row. As in Neo4j, `n.k > rand()`
+// therefore compares all entities with one value.
 void PlanBuilder::draw_search_operands(const SearchSubclause& search, PlanStream* s) {
   std::vector<Expr*> conjuncts;
   split_conjunction(search.where, &conjuncts);
@@ -112,7 +113,8 @@ void PlanBuilder::draw_search_operands(const SearchSubclause& search, PlanStream
   for (Expr* test : conjuncts) {
     if (!(is_value_test(test) || test->kind == ExprKind::kIn) || !reads_candidate(test)) continue;
     for (Expr*& operand : test->children) {
-      if (!has_volatile_call(operand) || reads_candidate(operand)) continue;
+      const bool computes_from_row = operand->kind != ExprKind::kVariable && !slots_of(operand, s->bound).empty();
+      if (!(computes_from_row || has_volatile_call(operand)) || reads_candidate(operand)) continue;
       const Slot slot = draft_.new_slot(SlotKind::kValue);
       auto* projection = draft_.node<PlanProjection>();
       projection->items = {{slot, lower(operand, *s)}};
