@@ -69,12 +69,13 @@ class SearchLaw : public ::testing::Test {
     const std::string options = " OPTIONS {indexConfig: {`vector.similarity_function`: 'euclidean'}}";
     for (const std::string& text : std::vector<std::string>{
              "ALTER DATABASE default SET OPTION nestedProperties 'ON'",
-             "CREATE VECTOR INDEX vectors FOR (c:A|B) ON c.v" + options, "CREATE VECTOR INDEX other FOR (c:Doc) ON c.v",
+             "CREATE VECTOR INDEX vectors FOR (c:A|B) ON c.v" + options,
+             "CREATE VECTOR INDEX other FOR (c:Doc) ON c.v",
              "CREATE VECTOR INDEX linkVectors FOR ()-[c:R]-() ON c.v" + options,
              "CREATE FULLTEXT INDEX words FOR (c:A|B) ON EACH [c.s]",
              "CREATE FULLTEXT INDEX linkWords FOR ()-[c:R]-() ON EACH [c.s]",
              "UNWIND range(0, 3) AS i CREATE (:User {id: i})",
-             })
+         })
       run(text);
     run("UNWIND range(0, 99) AS i MATCH (u:User {id: CASE WHEN i < 2 THEN 0 WHEN i < 40 THEN 1 ELSE 2 END}) "
         "CREATE (u)-[:READS]->(:Doc {id: i})");
