@@ -129,7 +129,7 @@ describe.skipIf(!ready)('a server that works alone', () => {
     'lists and ends a statement that runs',
     async () => {
       await page.getByRole('link', { name: 'Query' }).click();
-      await run(page, 'UNWIND range(1, 1000000000) AS i WITH i WHERE i < 0 RETURN sum(i)');
+      await run(page, 'UNWIND range(1, 1000000000) AS i UNWIND range(1, 9999) AS j FILTER i + j < 0 RETURN sum(i)');
       await page.getByRole('link', { name: 'Cluster' }).click();
       await page.getByRole('heading', { name: 'This server works alone' }).waitFor();
       await page.locator('.running li', { hasText: 'UNWIND' }).getByRole('button').click();

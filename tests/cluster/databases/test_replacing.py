@@ -13,7 +13,7 @@ from test_changes import assert_equal_members, refusal, run
 
 NUMBERS = itertools.count()
 ANN = ("ann", "a long password")
-LARGE = 120_000  # nodes, so that a copy takes more than a hundred commits
+LARGE = 300_000  # nodes, so that a copy lasts long enough for a busy client to see it
 SLOW = f"large AT {LARGE // 10_000}"  # a copy of the present would be there at once
 PEOPLE = "MATCH (p:Person) RETURN p.name AS name, p.salary AS salary ORDER BY name"
 COUNT = "MATCH (n) RETURN count(n) AS n"
