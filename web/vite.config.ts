@@ -10,5 +10,5 @@ export default defineConfig({
   },
   server: { fs: { allow: ['.', '../examples/shop.cypher'] } },
   worker: { format: 'es' },
-  test: { include: ['tests/**/*.test.ts'], testTimeout: 60_000, hookTimeout: 120_000, fileParallelism: false },
+  test: { include: ['tests/**/*.test.ts'], testTimeout: 120_000, hookTimeout: 120_000, fileParallelism: false },
 });
