@@ -251,7 +251,8 @@ Expr* Parser::postfix_on(Expr* subject) {
     } else if (is_symbol("[")) {
       subject = bracket(subject);
     } else if (is_symbol(":") && next_ != key_end_ &&
-               (is_name(1) || is_symbol("!", 1) || is_symbol("%", 1) || is_symbol("(", 1) || is_symbol("$", 1))) {
+               (is_name(1) || is_symbol("!", 1) || is_symbol("%", 1) || is_symbol("(", 1) || is_symbol("$", 1) ||
+                (token(1).kind == TokenKind::kParameter && is_symbol("(", 2)))) {  // $any( and $all(
       Expr* e = make(ExprKind::kHasLabels, position, {subject});
       ++next_;
       e->labels = label_expression(false);
