@@ -8,6 +8,7 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/inner_reader.h"
 #include "cypher/expression/repeated_search.h"
+#include "cypher/expression/shared_list.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
 #include "cypher/functions/temporal.h"
@@ -267,14 +268,18 @@ class Slice final : public Evaluator {
 class HasLabels final : public Evaluator {
  public:
   HasLabels(Compiler& compiler, const Expr& e)
-      : subject_(compiler.compile(*e.children[0])), test_(compiler, *e.labels) {}
+      : subject_(compiler.compile(*e.children[0])), test_(compiler, *e.labels) {
+    if (const Expr* names = e.labels->dynamic; names != nullptr && names->kind == ExprKind::kVariable)
+      names_ = compiler.compile(*names);
+  }
   Value eval(const Frame& frame) override { return from_truth(test_.holds(frame, subject_->eval(frame))); }
 
   // Neighbouring rows mostly have the same set of labels, which is tested once.
   void eval_rows(const Frame& frame, std::span<const uint32_t> rows, Column* out) override {
     const Slot slot = subject_->plain_slot();
     const bool nodes = slot != kNoSlot && frame.batch->column(slot).form() == Column::Form::kNodes;
-    if (!nodes || test_.is_dynamic() || frame.context.has_deleted()) return Evaluator::eval_rows(frame, rows, out);
+    const bool is_one_test = !test_.is_dynamic() || (names_ != nullptr && shared_list(*names_, frame, rows) != nullptr);
+    if (!nodes || !is_one_test || frame.context.has_deleted()) return Evaluator::eval_rows(frame, rows, out);
     const std::span<const graph::NodeId> ids = frame.batch->column(slot).ids_at(rows, &ids_);
     sets_.resize(ids.size());
     frame.context.view().label_set_batch(ids, sets_.data());
@@ -286,7 +291,7 @@ class HasLabels final : public Evaluator {
       } else if (sets_[i] != nullptr && (sets_[i] == tested[0] || sets_[i] == tested[1])) {
         words[i] = sets_[i] == tested[1] ? 1 : 0;
       } else {
-        words[i] = test_.holds(frame, Value::node(ids[i])) == 1 ? 1 : 0;
+        words[i] = test_.holds({frame.context, frame.batch, rows[i], frame.locals}, Value::node(ids[i])) == 1 ? 1 : 0;
         tested[words[i]] = sets_[i];
       }
     }
@@ -295,6 +300,7 @@ class HasLabels final : public Evaluator {
  private:
   EvaluatorPtr subject_;
   LabelTest test_;
+  EvaluatorPtr names_;  // null unless the labels are those in a variable
   std::vector<graph::NodeId> ids_;
   std::vector<const std::vector<graph::LabelId>*> sets_;
 };

@@ -7,6 +7,7 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
 #include "cypher/expression/repeated_search.h"
+#include "cypher/expression/shared_list.h"
 #include "cypher/functions/operators.h"
 
 namespace graft::cypher {
@@ -93,7 +94,7 @@ class In final : public Evaluator {
     if (constant != nullptr && search_stored(frame, rows, constant, out)) return;
     item_->eval_rows(frame, rows, out);
     if (constant == nullptr && search_stored(frame, rows, nullptr, out)) return;
-    if (search_words(out) || search_ids(frame, rows, out)) return;
+    if (search_words(frame, rows, out) || search_ids(frame, rows, out)) return;
     list_.apply(
         frame, rows, out, [](Column*, Column*) { return false; },
         [&](const Value& item, const Value& list) { return search_.contains(item, list); });
@@ -152,14 +153,13 @@ class In final : public Evaluator {
     return true;
   }
 
-  // A constant list of a few values of the items' own type is compared with each item in turn.
-  bool search_words(Column* items) const {
+  // A shared list of a few values of the items' own type is compared with each item in turn.
+  bool search_words(const Frame& frame, std::span<const uint32_t> rows, Column* items) const {
     constexpr size_t kFew = 16;
-    const Value* list = list_.evaluator().constant();
     const bool strings = items->form() == Column::Form::kStrings;
     if (!strings && items->form() != Column::Form::kIntegers) return false;
-    if (list == nullptr || list->type() != graph::ValueType::kList) return false;
-    if (list->list_size() == 0 || list->list_size() > kFew) return false;
+    const Value* list = shared_list(list_.evaluator(), frame, rows);
+    if (list == nullptr || list->list_size() == 0 || list->list_size() > kFew) return false;
     absl::InlinedVector<std::string_view, kFew> texts;
     absl::InlinedVector<uint64_t, kFew> numbers;
     for (const Value& value : list->items()) {
