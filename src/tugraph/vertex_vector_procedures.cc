@@ -2,6 +2,7 @@
 // returns distances instead of scores.
 
 #include <algorithm>
+#include <cmath>
 
 #include "cypher/procedures/builtin.h"
 #include "cypher/search/vector_search.h"

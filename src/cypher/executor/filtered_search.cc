@@ -10,11 +10,8 @@ namespace graft::cypher {
 namespace {
 
 constexpr size_t kSearchRoundGrowth = 4;
+constexpr size_t kLeastDepth = 32;        // an index finds fewer hits no faster
 constexpr uint64_t kWorkPerListedId = 4;  // database hits that take about as long as scoring one entity
-
-// A walk's recall falls towards the end of its hits. This keeps the margin that a search without a filter has: eight
-// candidates for each rank, where a walk for n hits may examine 2n candidates, or 256 (search/derived_index_search.cc).
-size_t reliable_hits(size_t n) { return std::max(n / 4, std::min<size_t>(n, 32)); }
 
 }  // namespace
 
@@ -62,14 +59,13 @@ void FilteredSearch::start(const OpenSearch& search, const Argument& row) {
 FilteredSearch::Hits FilteredSearch::find(OpenSearch& search, const Argument& outer) {
   const size_t k = search.wanted();
   const uint64_t scanned = search.entities_scanned();
-  for (size_t n = search.depth_for(kSearchRoundGrowth * k); n != 0; n = search.depth_for(kSearchRoundGrowth * n)) {
+  const size_t first = std::max(kLeastDepth, k + k / 2);
+  for (size_t n = search.depth_for(first); n != 0; n = search.depth_for(kSearchRoundGrowth * n)) {
     const uint64_t most_ids = plans_.listed_per_hit == 0 ? 0 : plans_.listed_per_hit * n + scanned;
     if (list_some(most_ids, kWorkPerListedId * most_ids)) return best_listed(search);
-    Hits best = search.best(n);
-    const bool has_more = best.size() == n;
-    if (has_more && search.index().kind == graph::IndexKind::kVector) best.resize(reliable_hits(n));
+    const Hits best = search.best(n);
     Hits hits = passing(best, k);
-    if (hits.size() < k && has_more) continue;
+    if (hits.size() < k && best.size() == search.reliable_hits(n)) continue;
     if (executor_.profiling()) ++executor_.counters(call_).by_testing;
     return hits;
   }

@@ -1,13 +1,14 @@
 #pragma once
 
 // Applies the WHERE inside SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits it
-// takes turns between two ways to the answer, with n = 4k at first and four times as much in each further round:
+// takes turns between two ways to the answer, with a depth n a little above k, and four times as much in each further
+// round:
 //
 //   1. List the entities that pass, within a budget that grows with n. If the listing ends, rank those entities.
-//   2. Test the n best hits of the whole index. If k of them pass, or the index has no more, they are the answer.
-//      Of approximate hits only the early ones count.
+//   2. Search the whole index to the depth n, and test the hits. If k of them pass, or the index has no more, they
+//      are the answer.
 //
-// Once the index would be slow to find n hits, the listing runs to its end. No estimate is involved, and the predicate
+// Once the index would be slow at that depth, the listing runs to its end. No estimate is involved, and the predicate
 // never runs while the index is being read.
 
 #include <memory>

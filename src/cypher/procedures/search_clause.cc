@@ -50,16 +50,27 @@ class OpenVectorSearch final : public OpenSearch {
   size_t depth_for(size_t n) const override {
     constexpr size_t kDeepestWalk = 4096, kVectorsPerHit = 32;
     if (index_.state != graph::IndexState::kOnline) return 0;
+    if (reliable_hits(n) == reliable_hits(n / 4)) n *= 4;  // this depth would only repeat the last round's hits
     return n <= kDeepestWalk && n <= graph::all_vectors(context_.view(), index_).count / kVectorsPerHit ? n : 0;
   }
   uint64_t entities_scanned() const override { return vectors_without_graph(context_.view(), indexes_, index_); }
-  std::vector<VectorHit> best(size_t n) override { return nearest_vectors(context_, indexes_, index_, query_, n); }
+  // A walk for n hits examines at least 2n candidates, and its recall falls towards their end. Beyond the first hits,
+  // this keeps the margin of eight candidates for each rank that search/derived_index_search.cc asks for.
+  size_t reliable_hits(size_t n) const override {
+    constexpr size_t kAlwaysReliable = 32;
+    return std::max(n / 4, std::min(n, std::max(kAlwaysReliable, 3 * wanted())));
+  }
+  std::vector<VectorHit> best(size_t n) override {
+    return nearest_vectors(context_, indexes_, index_, query_, reliable_hits(n), n);
+  }
   std::vector<VectorHit> best_among(std::span<const uint64_t> ids) override {
     return nearest_vectors_among(context_, indexes_, index_, query_, wanted(), ids);
   }
 
  private:
-  std::unique_ptr<ProcedureRows> unfiltered_rows() override { return rows_of(best(wanted())); }
+  std::unique_ptr<ProcedureRows> unfiltered_rows() override {
+    return rows_of(nearest_vectors(context_, indexes_, index_, query_, wanted()));
+  }
 
   VectorIndexes* const indexes_;
   std::vector<float> query_;

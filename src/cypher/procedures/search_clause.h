@@ -25,11 +25,13 @@ class OpenSearch : public ProcedureRows {
   size_t wanted() const;  // SKIP plus LIMIT; above 0
   // Call first. A read in a transaction may change pages, since it writes the changes that are still pending.
   virtual void allow_other_reads() {}
-  // How many hits to ask best() for in place of n. Returns 0 if best_among() is the faster way by then.
+  // The depth to give best() in place of n. Returns 0 if best_among() is the faster way by then.
   virtual size_t depth_for(size_t n) const = 0;
   // How many entities each call of best() has to score one by one.
   virtual uint64_t entities_scanned() const { return 0; }
-  // Returns fewer than n hits only if there are no more.
+  // How many hits a search of the depth n finds reliably.
+  virtual size_t reliable_hits(size_t n) const { return n; }
+  // Returns fewer than reliable_hits(n) only if there are no more.
   virtual std::vector<VectorHit> best(size_t n) = 0;
   // The wanted() best hits among entities that have one of the index's labels or types. The ids ascend.
   virtual std::vector<VectorHit> best_among(std::span<const uint64_t> ids) = 0;

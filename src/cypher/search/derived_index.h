@@ -49,7 +49,8 @@ struct VectorProbe {
   std::span<const float> query;
   std::function<bool(uint64_t id)> accepts;                // whether the entity may be a hit
   std::function<std::optional<float>(uint64_t id)> score;  // the exact score of the stored vector
-  bool walks = true;  // false: compares the codes of all accepted entities instead of walking the graph
+  // The walk's effort is that of a search for this many hits. 0: compares the codes of all accepted entities instead.
+  size_t depth = 0;
 };
 
 // search() and differences() are thread-safe. All other calls belong to one thread, the builder.

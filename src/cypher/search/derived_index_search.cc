@@ -26,10 +26,11 @@ class DerivedIndex::Search {
 
   // The caller holds the lock. Returns false, and leaves no hits, if the search has not settled.
   bool walk_graph(const VectorBlocks& stale) {
-    const size_t k = nearest_.wanted(), most = std::min(kMaxSearchEffort, index_.points() / kCodesPerCandidate);
-    if (k > most || index_.broken_) return false;
-    const auto expanded = static_cast<size_t>(static_cast<double>(k) * index_.options_.search_expansion);
-    HnswGraph::Effort effort{k, std::max({kMinSearchEffort, 2 * k, expanded}), 0};
+    const size_t k = nearest_.wanted(), depth = probe_.depth;
+    const size_t most = std::min(kMaxSearchEffort, index_.points() / kCodesPerCandidate);
+    if (depth > most || index_.broken_) return false;
+    const auto expanded = static_cast<size_t>(static_cast<double>(depth) * index_.options_.search_expansion);
+    HnswGraph::Effort effort{depth, std::max({kMinSearchEffort, 2 * depth, expanded}), 0};
     effort.most = std::max(effort.least, kFirstSearchEffort);
     if (index_.options_.similarity == graph::VectorSimilarity::kInnerProduct) effort.least = effort.most;
     while (effort.most <= most) {
@@ -99,7 +100,7 @@ std::vector<uint64_t> DerivedIndex::search(const IndexedVectors& version, const 
     return rest;
   }
   Search search(*this, probe, nearest);
-  if (probe.walks) {
+  if (probe.depth != 0) {
     const auto lock = lock_shared();
     const VectorBlocks stale = differences_locked(version);
     if (search.walk_graph(stale)) {

@@ -1,5 +1,6 @@
 #include "cypher/search/vector_search.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -38,13 +39,13 @@ class NeighbourSearch {
     return nearest_.take();
   }
 
-  std::vector<VectorHit> with_index(VectorIndexes* indexes) {
+  std::vector<VectorHit> with_index(VectorIndexes* indexes, size_t depth) {
     view_.record_index_read(index_.id);
     const IndexedVectors version = indexed_vectors(view_, index_);
     std::vector<uint64_t> rest;
     if (const auto derived = indexes == nullptr ? nullptr : indexes->find(view_, index_.id)) {
       const VectorProbe probe{query_, [this](uint64_t id) { return accepts(id); },
-                              [this](uint64_t id) { return stored_score(id); }, !among_.has_value()};
+                              [this](uint64_t id) { return stored_score(id); }, depth};
       rest = derived->search(version, probe, &nearest_);
     } else {
       for (const auto& [number, content] : version.blocks()) rest.push_back(number);
@@ -62,7 +63,7 @@ class NeighbourSearch {
     if (has_codes && ids.size() > graph::all_vectors(view_, index_).count / kPassedPerScored) {
       among_.emplace();
       for (const uint64_t id : ids) among_->insert(id);
-      return with_index(indexes);
+      return with_index(indexes, 0);
     }
     view_.record_index_read(index_.id);
     constexpr size_t kScoredAtOnce = 64;
@@ -153,10 +154,12 @@ std::vector<float> query_vector(const graph::Value& value, const graph::IndexDef
 }
 
 std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
-                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k) {
+                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k,
+                                       size_t depth) {
   context.note_index_read(index.id);
   NeighbourSearch search(context, index, query, k);
-  return index.state == graph::IndexState::kOnline ? search.with_index(indexes) : search.without_index();
+  return index.state == graph::IndexState::kOnline ? search.with_index(indexes, std::max(k, depth))
+                                                   : search.without_index();
 }
 
 std::vector<VectorHit> nearest_vectors_among(QueryContext& context, VectorIndexes* indexes,

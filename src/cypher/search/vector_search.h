@@ -17,9 +17,11 @@ class VectorIndexes;
 // The vector in a statement's value. Throws for one that the index could not hold.
 std::vector<float> query_vector(const graph::Value& value, const graph::IndexDefinition& index);
 
-// The k nearest vectors, the best first. k is above 0. indexes may be null.
+// The k nearest vectors, the best first. k is above 0. indexes may be null. A depth above k gives the
+// recall of a search for that many vectors.
 std::vector<VectorHit> nearest_vectors(QueryContext& context, VectorIndexes* indexes,
-                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k);
+                                       const graph::IndexDefinition& index, std::span<const float> query, size_t k,
+                                       size_t depth = 0);
 
 // The same among some entities, which must have one of the index's labels or types. The ids ascend.
 std::vector<VectorHit> nearest_vectors_among(QueryContext& context, VectorIndexes* indexes,
