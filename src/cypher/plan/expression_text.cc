@@ -31,8 +31,8 @@ std::string labels_text(const LabelExpr& l, std::span<const SlotInfo> slots) {
     case LabelExprKind::kOr: return "(" + list("|") + ")";
     case LabelExprKind::kNot: return "!" + list("");
     case LabelExprKind::kWildcard: return "%";
-    case LabelExprKind::kDynamicAll:
-    case LabelExprKind::kDynamicAny: return "$(" + to_text(*l.dynamic, slots) + ")";
+    case LabelExprKind::kDynamicAll: return "$(" + to_text(*l.dynamic, slots) + ")";
+    case LabelExprKind::kDynamicAny: return "$any(" + to_text(*l.dynamic, slots) + ")";
   }
   return "";
 }

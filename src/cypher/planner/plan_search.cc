@@ -105,16 +105,18 @@ Expr* subplan_of(PlanStream* inner, const SlotSet& arguments, Slot column, PlanD
 }  // namespace
 
 // An operand that does not depend on the candidate is computed once for each incoming row. As in Neo4j, `n.k > rand()`
-// therefore compares all entities with one value.
+// therefore compares all entities with one value. A test of the row alone may guard an operand that would fail, as in
+// `d <> 0 AND n.k > 1 / d`, so beside such a test only the volatile operands move.
 void PlanBuilder::draw_search_operands(const SearchSubclause& search, PlanStream* s) {
   std::vector<Expr*> conjuncts;
   split_conjunction(search.where, &conjuncts);
   const auto reads_candidate = [&](const Expr* e) { return !slots_of(e, {search.candidate}).empty(); };
+  const bool has_guard = !std::ranges::all_of(conjuncts, reads_candidate);
   for (Expr* test : conjuncts) {
     if (!(is_value_test(test) || test->kind == ExprKind::kIn) || !reads_candidate(test)) continue;
     for (Expr*& operand : test->children) {
       const bool computes_from_row = operand->kind != ExprKind::kVariable && !slots_of(operand, s->bound).empty();
-      if (!(computes_from_row || has_volatile_call(operand)) || reads_candidate(operand)) continue;
+      if (!((computes_from_row && !has_guard) || has_volatile_call(operand)) || reads_candidate(operand)) continue;
       const Slot slot = draft_.new_slot(SlotKind::kValue);
       auto* projection = draft_.node<PlanProjection>();
       projection->items = {{slot, lower(operand, *s)}};

@@ -50,7 +50,7 @@ class OpenVectorSearch final : public OpenSearch {
   size_t depth_for(size_t n) const override {
     constexpr size_t kDeepestWalk = 4096, kVectorsPerHit = 32;
     if (index_.state != graph::IndexState::kOnline) return 0;
-    if (reliable_hits(n) == reliable_hits(n / 4)) n *= 4;  // this depth would only repeat the last round's hits
+    if (2 * reliable_hits(n) < 3 * reliable_hits(n / 4)) n *= 4;  // this depth would add few hits to the last round's
     return n <= kDeepestWalk && n <= graph::all_vectors(context_.view(), index_).count / kVectorsPerHit ? n : 0;
   }
   uint64_t entities_scanned() const override { return vectors_without_graph(context_.view(), indexes_, index_); }
