@@ -197,6 +197,8 @@ class PlanExecution final : public Execution {
 
   template <class Work>
   auto guarded(const Work& work) -> decltype(work()) {
+    // The error's text waits for memory. Another std::bad_alloc would count as a bug, or escape from the fiber.
+    const env::Expendable errors_wait(false);
     try {
       return env::expendable(work, []() -> decltype(work()) {
         return Error{ErrorCode::kOutOfMemory, "The server does not have enough memory for this query"};
