@@ -197,8 +197,6 @@ class PlanExecution final : public Execution {
 
   template <class Work>
   auto guarded(const Work& work) -> decltype(work()) {
-    // The error's text waits for memory. Another std::bad_alloc would count as a bug, or escape from the fiber.
-    const env::Expendable errors_wait(false);
     try {
       return env::expendable(work, []() -> decltype(work()) {
         return Error{ErrorCode::kOutOfMemory, "The server does not have enough memory for this query"};
@@ -209,6 +207,8 @@ class PlanExecution final : public Execution {
       const bool is_timeout = e.code == ErrorCode::kTimeout || e.code == executor_.context().options().timeout_code;
       if (is_timeout && executor_.long_listings() > 0) error.message += kTooManyPathsAdvice;
       return error;
+    } catch (const std::bad_alloc&) {  // even for the message above, so this one is short enough to need no memory
+      return Error{ErrorCode::kOutOfMemory, "Out of memory"};
     } catch (const std::exception& e) {
       return internal_error(e);
     }
