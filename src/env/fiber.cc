@@ -10,6 +10,7 @@
 #include <boost/context/protected_fixedsize_stack.hpp>
 
 #include "base/check.h"
+#include "env/memory_shortage.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #include <sanitizer/asan_interface.h>
@@ -133,6 +134,8 @@ Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std:
 
 Fiber::~Fiber() {
   if (state_->begun && !state_->ended) {
+    // The body's scopes restore the mark of the thread on which they began, which must not stay on this one.
+    const Expendable keeps_own_mark(false);
     state_->unwinding = true;
     resume();
   }
