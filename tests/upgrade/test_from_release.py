@@ -103,7 +103,7 @@ def assert_rules_need_the_format(leader):
         "CREATE CONSTRAINT FOR (i:item) REQUIRE i.key >= 0",
         "CREATE CONSTRAINT FOR p = ()-[:UNUSED]->+() REQUIRE acyclic(p)",
     ):
-        with pytest.raises(neo4j.exceptions.Neo4jError, match="need format 10"):
+        with pytest.raises(neo4j.exceptions.Neo4jError, match="needs? format 10"):
             leader.write(statement)
 
 
