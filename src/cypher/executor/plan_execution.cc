@@ -195,8 +195,18 @@ class PlanExecution final : public Execution {
     return guarded([&]() -> Result<RowBatch> { return rows_of_best_plan(max_rows, done); });
   }
 
+  // Building an error may fail for lack of memory too, and no exception may leave the fiber.
   template <class Work>
   auto guarded(const Work& work) -> decltype(work()) {
+    try {
+      return result_or_error(work);
+    } catch (const std::bad_alloc&) {
+      return Error{ErrorCode::kOutOfMemory, "Out of memory"};  // short enough to need no allocation
+    }
+  }
+
+  template <class Work>
+  auto result_or_error(const Work& work) -> decltype(work()) {
     try {
       return env::expendable(work, []() -> decltype(work()) {
         return Error{ErrorCode::kOutOfMemory, "The server does not have enough memory for this query"};
@@ -207,8 +217,8 @@ class PlanExecution final : public Execution {
       const bool is_timeout = e.code == ErrorCode::kTimeout || e.code == executor_.context().options().timeout_code;
       if (is_timeout && executor_.long_listings() > 0) error.message += kTooManyPathsAdvice;
       return error;
-    } catch (const std::bad_alloc&) {  // even for the message above, so this one is short enough to need no memory
-      return Error{ErrorCode::kOutOfMemory, "Out of memory"};
+    } catch (const std::bad_alloc&) {
+      throw;  // not a bug
     } catch (const std::exception& e) {
       return internal_error(e);
     }
