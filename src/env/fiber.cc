@@ -134,8 +134,6 @@ Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std:
 
 Fiber::~Fiber() {
   if (state_->begun && !state_->ended) {
-    // The body's scopes restore the mark of the thread on which they began, which must not stay on this one.
-    const Expendable keeps_own_mark(false);
     state_->unwinding = true;
     resume();
   }
@@ -147,6 +145,7 @@ Fiber::~Fiber() {
 void Fiber::resume() {
   GRAFT_CHECK(!state_->ended && state_->inside);
   state_->begun = true;
+  const Expendable callers_mark(false);  // restores that mark when the body suspends or ends
   const void* const outer = exchange_stack_top(state_->top);
   state_->entering();
   state_->inside = std::move(state_->inside).resume();
@@ -158,6 +157,7 @@ bool Fiber::ended() const { return state_->ended; }
 
 void Fiber::suspend() {
   State& s = *state_;
+  const Expendable bodys_mark(false);  // restores that mark on the thread that resumes the body
   s.leaving();
   s.outside = std::move(s.outside).resume();
   s.entered();

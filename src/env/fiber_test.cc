@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <stdexcept>
 #include <vector>
+
+#include "env/memory_shortage.h"
 
 namespace graft::env {
 namespace {
@@ -42,6 +45,26 @@ TEST(Fiber, AnUnfinishedOneIsUnwound) {
   }
   EXPECT_TRUE(unwound);
   EXPECT_FALSE(went_on);
+}
+
+// Changes how the whole process allocates. Expendable work is the work that does not wait for memory.
+bool marks_stay_on_their_stacks() {
+  wait_for_memory_when_short();
+  bool body_is_expendable = false;
+  Fiber fiber([&](Fiber& self) {
+    const Expendable marked;
+    self.suspend();
+    body_is_expendable = !wait_for_memory();
+  });
+  fiber.resume();
+  if (!wait_for_memory()) return false;
+  const Expendable marked;
+  fiber.resume();
+  return body_is_expendable && !wait_for_memory();
+}
+
+TEST(Fiber, OnlyTheStackThatWasMarkedIsExpendable) {
+  EXPECT_EXIT(std::_Exit(marks_stay_on_their_stacks() ? 0 : 1), testing::ExitedWithCode(0), "");
 }
 
 TEST(Fiber, OneThatNeverRanIsJustDropped) {

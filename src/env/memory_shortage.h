@@ -27,8 +27,7 @@ void* reallocate(void* memory, size_t bytes);
 // For allocators of other languages, which must not see an exception: waits a moment. False: allocations fail here.
 bool wait_for_memory() noexcept;
 
-// Marks this thread's work as expendable for this object's lifetime. A fiber inside may continue on another thread, if
-// that one's work is expendable too.
+// Marks the caller's work as expendable for this object's lifetime. Each thread and each fiber has a mark of its own.
 class Expendable {
  public:
   explicit Expendable(bool expendable = true);

@@ -201,6 +201,7 @@ class PlanExecution final : public Execution {
     try {
       return result_or_error(work);
     } catch (const std::bad_alloc&) {
+      failure_cause_.reset();
       return Error{ErrorCode::kOutOfMemory, "Out of memory"};  // short enough to need no allocation
     }
   }
