@@ -73,10 +73,7 @@ bool is_ascii_alphanumeric(char c) { return absl::ascii_isalnum(static_cast<unsi
 }  // namespace
 
 void require_format(const QueryContext& context, uint8_t format, std::string_view what) {
-  if (graph::may_write_format(context.view(), format)) return;
-  throw_error(ErrorCode::kUnsupported,
-              fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held",
-                          what, format));
+  if (!graph::may_write_format(context.view(), format)) throw_error(graph::format_is_too_old(what, format));
 }
 
 graph::Dropping dropping_now(const QueryContext& context) {

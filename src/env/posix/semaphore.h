@@ -9,7 +9,7 @@
 
 namespace graft::env {
 
-// A counting semaphore that starts at zero. Unlike std::counting_semaphore in GCC 12, it does not spin. Any thread.
+// A counting semaphore that starts at zero. Unlike std::counting_semaphore, it does not spin. Any thread.
 class Semaphore {
  public:
   Semaphore() { GRAFT_CHECK(sem_init(&semaphore_, 0, 0) == 0); }

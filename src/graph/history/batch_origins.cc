@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "graph/history/undo_mark.h"
+#include "graph/history/commit_header.h"
 
 namespace graft::graph {
 

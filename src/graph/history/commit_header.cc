@@ -4,7 +4,6 @@
 
 #include "base/codec.h"
 #include "env/stored_time.h"
-#include "graph/history/undo_mark.h"
 
 namespace graft::graph {
 namespace {
@@ -36,8 +35,6 @@ HistoryOptions history_options(const DatabaseOptions& options) {
   return {capture, options.history.seconds.value_or(streams ? 48 * kHour : kHour),
           options.history.bytes.value_or(streams ? 2 * kGigabyte : kGigabyte)};
 }
-
-void encode_header(const CommitHeader& header, std::string* out) { encode_header(header, false, out); }
 
 void encode_header(const CommitHeader& header, bool is_undo, std::string* out) {
   static const CommitAuthor kCluster;

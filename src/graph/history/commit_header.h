@@ -52,7 +52,7 @@ struct CommitHeader {
   uint64_t member = 0;                   // the leader
   const CommitAuthor* author = nullptr;  // null for the cluster's own commits
 };
-void encode_header(const CommitHeader& header, std::string* out);
+void encode_header(const CommitHeader& header, bool is_undo, std::string* out);
 
 // A decoded CommitHeader. The origin (author and leader) stays encoded, because history records store it verbatim.
 struct DecodedHeader {
@@ -67,5 +67,9 @@ struct RecordOrigin {
   uint64_t member = 0;
 };
 RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us);
+
+// From format 10 on, the origin of a commit that contains an undo ends with a mark. The undo of a selection needs it to
+// tell a change that was undone from one that was overwritten with the old value.
+bool has_undo_mark(std::string_view origin);
 
 }  // namespace graft::graph

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/error.h"
 #include "graph/read/view.h"
 
 namespace graft::graph {
@@ -49,5 +50,11 @@ inline uint8_t writable_format(const GraphView& view) {
 }
 
 inline bool may_write_format(const GraphView& view, uint8_t format) { return writable_format(view) >= format; }
+
+// The refusal of `what`, such as "READ HISTORY", while the graph may not be written in `format`.
+inline Error format_is_too_old(std::string_view what, uint8_t format) {
+  return {ErrorCode::kUnsupported, std::string(what) + " needs format " + std::to_string(format) +
+                                       ": upgrade all members, and call db.bolt.releaseFormat() if it is held"};
+}
 
 }  // namespace graft::graph

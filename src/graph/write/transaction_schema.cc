@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <fmt/format.h>
-
 #include "base/checksum.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/catalog/shape_rules.h"
@@ -36,12 +34,6 @@ std::string made_up_name(const char* kind, const std::string& definition) {
 bool same_target(const IndexDefinition& a, const IndexDefinition& b) {
   return a.kind == b.kind && a.entity == b.entity && a.labels_or_types == b.labels_or_types && a.keys == b.keys &&
          inner_path_of(a) == inner_path_of(b);
-}
-
-Error format_is_too_old(std::string_view what, uint8_t format) {
-  return {ErrorCode::kUnsupported,
-          fmt::format("{} needs format {}: upgrade all members, and call db.bolt.releaseFormat() if it is held", what,
-                      format)};
 }
 
 Status check_shape(const IndexDefinition& definition) {

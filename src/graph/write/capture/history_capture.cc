@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "graph/catalog/schema_lookup.h"
 #include "graph/history/schema_changes.h"
-#include "graph/history/undo_mark.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/undo_objects.h"
