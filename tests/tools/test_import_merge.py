@@ -219,6 +219,18 @@ def test_a_null_that_a_constraint_forbids_stores_nothing(step, online_server, tm
     assert rows(online_server, "MATCH (x) RETURN x.n") == [(1,), (1,)]
 
 
+def test_a_change_that_a_condition_forbids_stores_nothing(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id"
+    step(command, c="id\n1\n2\n", o="id,buyer,total\n1,1,5\n2,1,6\n")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE o.total >= 0")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE coalesce(o.total, 0) > o.buyer")
+    links = "MATCH (o)-[:BY]->(c) RETURN o.total, c.id ORDER BY o.id"
+    assert "Nothing was imported" in step(command, 1, o="id,buyer,total\n1,2,7\n2,2,-6\n")
+    assert rows(online_server, links) == [(5, 1), (6, 1)]
+    step(command, o="id,buyer,total\n1,2,\n")
+    assert rows(online_server, links) == [(5, 2), (6, 1)]
+
+
 def test_a_further_label_doubles_no_node(step, online_server):
     step("--nodes P=p.csv", p="id\n1\n")
     assert "name the label P first" in step("--merge --nodes Emp:P=p.csv", 1)

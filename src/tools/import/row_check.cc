@@ -49,6 +49,12 @@ Status check_size_of_unique_key(const std::vector<std::string>& properties, cons
                    absl::StrJoin(properties, "', '"), graph::kMaxIndexKeyBytes);
 }
 
+// Whether the row updates a stored entity, and neither sets nor removes that property.
+bool keeps_value(const ImportBatch& batch, const ImportBatch::Row& row, const std::string& property) {
+  return row.stored != graph::kNoId && batch.property(row, property).is_null() &&
+         !(batch.has_true_nulls && std::ranges::contains(*batch.keys, property));
+}
+
 }  // namespace
 
 void RowCheck::enforce(std::shared_ptr<const graph::CatalogData> catalog) {
@@ -131,9 +137,7 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
   for (size_t i = 0; i < tokens.size(); ++i) {
     GRAFT_TRY(graph::check_required_keys(*catalog_, entity, tokens[i], [&](graph::PropertyKeyId key) -> Status {
       const std::string& name = catalog_->property_key_name(key);
-      const bool stays =
-          row.stored != graph::kNoId && !(batch.has_true_nulls && std::ranges::contains(*batch.keys, name));
-      if (stays || !batch.property(row, name).is_null()) return {};
+      if (keeps_value(batch, row, name) || !batch.property(row, name).is_null()) return {};
       return bad_input("the schema of {} requires the property '{}'", names[i], name);
     }));
     for (const graph::ConstraintDefinition* rule : catalog_->lookup().constraints_on(entity, tokens[i]))
@@ -142,11 +146,12 @@ Status RowCheck::check_properties(EntityKind entity, const ImportBatch& batch, c
   return {};
 }
 
-// The rules that one new entity decides. The server checks all others when their batch arrives.
+// The rules that one row decides. The server checks all others when their batch arrives.
 Status RowCheck::check_shape(const graph::ConstraintDefinition& rule, std::span<const uint32_t> tokens,
                              const ImportBatch& batch, const ImportBatch::Row& row) const {
   using enum graph::ConstraintKind;
-  if (row.stored != graph::kNoId) return {};
+  const auto stays = [&](graph::PropertyKeyId id) { return keeps_value(batch, row, catalog_->property_key_name(id)); };
+  if (row.stored != graph::kNoId && (rule.kind != kCondition || std::ranges::any_of(rule.keys, stays))) return {};
   if (graph::is_minimum(rule))
     return bad_input(
         "the constraint {} requires relationships, but an import stores the nodes first. Drop the "
