@@ -3,6 +3,7 @@
 import contextlib
 import json
 import random
+import re
 import sqlite3
 
 import pytest
@@ -229,6 +230,16 @@ def test_a_change_that_a_condition_forbids_stores_nothing(step, online_server):
     assert rows(online_server, links) == [(5, 1), (6, 1)]
     step(command, o="id,buyer,total\n1,2,\n")
     assert rows(online_server, links) == [(5, 2), (6, 1)]
+
+
+def test_a_failure_after_the_former_links_are_deleted_prints_the_undo(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id"
+    step(command, c="id\n1\n2\n", o="id,buyer,total,most\n1,1,5,9\n")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE o.total <= o.most")
+    output = step(command, 1, o="id,buyer,total\n1,2,10\n")
+    assert "Nothing was imported" not in output
+    online_server.write(re.search(r"CALL db\.undo\.commits.*", output)[0])
+    assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.total, c.id") == [(5, 1)]
 
 
 def test_a_further_label_doubles_no_node(step, online_server):

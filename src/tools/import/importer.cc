@@ -49,7 +49,7 @@ Result<Importer::Counts> Importer::run(ImportPlan plan) {
   linker_.emplace(std::bind_front(&Importer::store, this, graph::EntityKind::kNode),
                   std::bind_front(&Importer::add_links, this));
   if (options_.merges) {
-    matcher_.emplace(*sink_.database());
+    matcher_.emplace(*sink_.journal());
     linker_->on_dangling(std::bind_front(&RowMatcher::note_dangling, &*matcher_));
   }
   const Status done = run_steps(plan);

@@ -335,8 +335,10 @@ Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
       if (!only_noted || key.owners.contains(owner)) ids.insert(link);
   for (const auto part : ids | std::views::transform(&Value::integer) | std::views::chunk(kLinksPerStatement)) {
     const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
-    GRAFT_TRY(Client::repeat_until_done(
-        [&] { return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters); }));
+    // The journal has to know of the deletion, or a later error would say that nothing has changed.
+    GRAFT_TRY(journal_.commit({}, [&](ImportJournal::Step*) {
+      return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters);
+    }));
   }
   return ids.size();
 }

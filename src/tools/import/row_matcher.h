@@ -5,6 +5,7 @@
 
 #include "tables/row_parser.h"
 #include "tools/client/client.h"
+#include "tools/import/import_journal.h"
 #include "tools/import/known_nodes.h"
 
 namespace graft::tools {
@@ -13,7 +14,7 @@ namespace graft::tools {
 // It reads the keys of a label or type once, and so needs no index. For one thread.
 class RowMatcher {
  public:
-  explicit RowMatcher(Client& database) : database_(database) {}
+  explicit RowMatcher(ImportJournal& journal) : journal_(journal), database_(journal.client()) {}
 
   // Call this before any source of a folder or a database is read. Lets its foreign keys find the stored nodes. Fails
   // if the tables have changed in a way that would leave rows unlinked, or store them twice.
@@ -69,6 +70,7 @@ class RowMatcher {
   Result<Entries*> entries_of(const Identity& identity);
   std::string match_row(const Identity& identity, const ImportBatch& batch, Entry* entry, ImportBatch::Row* row) const;
 
+  ImportJournal& journal_;
   Client& database_;
   std::map<Identity, Entries> entries_;
   std::map<const SourceReference*, StatedKey> stated_keys_;
