@@ -48,6 +48,11 @@ def test_parquet(export):
     ]
 
 
+def test_a_null_inside_a_list_or_a_map_is_no_text(export):
+    line = export("r.jsonl", "RETURN [1, null, 'null'] AS items, {a: null} AS map").read_text()
+    assert json.loads(line) == {"items": [1, None, "null"], "map": {"a": None}}
+
+
 def test_a_long_result(export):
     table = pq.read_table(export("r.parquet", "UNWIND range(1, 60000) AS i RETURN i, 'row ' + i AS text"))
     assert table["i"].to_pylist() == list(range(1, 60001))

@@ -345,7 +345,9 @@ bool is_native_to_json(const Value& storable) {
 }
 
 void append_json_value(const Value& value, std::string* out) {
-  if (value.type() == ValueType::kVector) {
+  if (value.is_null()) {
+    *out += "null";
+  } else if (value.type() == ValueType::kVector) {
     append_json_value(graph::vector_as_list(value), out);
   } else if (value.type() == ValueType::kList) {
     *out += '[';
