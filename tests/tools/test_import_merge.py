@@ -242,6 +242,15 @@ def test_a_failure_after_the_former_links_are_deleted_prints_the_undo(step, onli
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.total, c.id") == [(5, 1)]
 
 
+@pytest.mark.parametrize("option", ["", "--continue-on-error"])
+def test_a_link_moves_under_a_maximum(step, online_server, option):
+    command = f"--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id {option}"
+    step(command, c="id\n1\n2\n", o="id,buyer\n1,1\n")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT { (o)-[:BY]->() } <= 1")
+    assert "Deleted 1 relationship" in step(command, o="id,buyer\n1,2\n")
+    assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id") == [(2, 2)]
+
+
 def test_a_further_label_doubles_no_node(step, online_server):
     step("--nodes P=p.csv", p="id\n1\n")
     assert "name the label P first" in step("--merge --nodes Emp:P=p.csv", 1)

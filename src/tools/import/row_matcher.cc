@@ -322,7 +322,7 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
         is_former = is_former && names_key(stored, of_parent);
         is_still_named = is_still_named && names_key(given, of_parent);
       }
-      if (is_former && !is_still_named) key->former_links.emplace_back(link[2].as_integer(), owner);
+      if (is_former && !is_still_named) key->former_links[owner].push_back(link[2].as_integer());
     }
   }
   return {};
@@ -330,9 +330,13 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
 
 Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
   std::set<int64_t> ids;  // two columns may have named one link
-  for (const auto& [reference, key] : stated_keys_)
-    for (const auto& [link, owner] : key.former_links)
-      if (!only_noted || key.owners.contains(owner)) ids.insert(link);
+  for (auto& [reference, key] : stated_keys_) {
+    if (!only_noted)
+      for (const auto& [owner, links] : key.former_links) ids.insert_range(links);
+    for (const auto& [owner, values] : std::exchange(key.owners, {}))
+      if (const auto links = key.former_links.find(owner); links != key.former_links.end())
+        ids.insert_range(links->second);
+  }
   for (const auto part : ids | std::views::transform(&Value::integer) | std::views::chunk(kLinksPerStatement)) {
     const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
     // The journal has to know of the deletion, or a later error would say that nothing has changed.

@@ -35,7 +35,8 @@ class RowMatcher {
   // has no properties, leads to the parent that the stored foreign key names, and is stated by no row. A dangling
   // key states the link that it names, since the files may leave out a stored parent.
   Status find_former_links();
-  // Deletes the former links, and returns their number. With `only_noted`, their nodes must have been noted again.
+  // Deletes the former links, and returns their number. With `only_noted`, those of the nodes that have been noted
+  // again since the last call.
   Result<uint64_t> delete_former_links(bool only_noted);
   void start_over() { ++pass_; }  // the rows will come again
 
@@ -60,7 +61,7 @@ class RowMatcher {
     std::vector<std::string> properties;
     absl::flat_hash_map<graph::NodeId, graph::List> owners;  // the stored nodes of those rows, with the rows' values
     absl::flat_hash_set<graph::NodeId> dangling;
-    std::vector<std::pair<int64_t, graph::NodeId>> former_links;  // each with its owner
+    absl::flat_hash_map<graph::NodeId, std::vector<int64_t>> former_links;  // by their owners
   };
 
   Status find_former_links(const SourceReference& reference, StatedKey* key);
