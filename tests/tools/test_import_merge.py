@@ -160,6 +160,11 @@ def test_a_join_table_keeps_its_form(step):
     assert "--write-mapping" in step("--from f --merge", 1, **{"f/likes": "user_id,post_id\n1,1\n"})
 
 
+def test_the_advice_for_a_join_table_names_a_list_of_the_mapping(step):
+    step("--from f", **{"f/users": "id\n1\n", "f/posts": "id\n1\n", "f/likes": "user_id,post_id\n1,1\n"})
+    assert '"join_tables"' in step("--from f --merge", 1, **{"f/users": "id\n"})
+
+
 def test_a_database_moves_a_link(step, online_server, tmp_path):
     for script in (
         "CREATE TABLE p (id int PRIMARY KEY, boss int REFERENCES p); INSERT INTO p VALUES (1, 2), (2, NULL), (3, NULL)",

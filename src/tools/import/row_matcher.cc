@@ -114,7 +114,7 @@ Status RowMatcher::check_table(const ImportSource& table, const std::vector<Impo
             "{}: these rows would become {}, but the database has them as '{}'. Write a mapping with --write-mapping, "
             "list the table among its \"{}\", and give it with --mapping",
             table.paths.front(), table.nodes() ? "nodes" : "relationships", other,
-            table.nodes() ? "relationships" : "nodes");
+            table.nodes() ? "join_tables" : "nodes");
   }
   if (table.format == TableFormat::kDatabase) return {};
   for (const std::string& label : labels) {
