@@ -300,6 +300,18 @@ def test_the_denials_of_an_export_follow_a_renamed_role(cluster, tmp_path):
     assert sorted(value(leader, "system", denied)) == ["interns", "juniors"]
 
 
+def test_a_refused_resume_stores_no_denial(cluster, tmp_path):
+    leader = cluster.leader()
+    for statement in "CREATE DATABASE veiled", "CREATE ROLE guests", "DENY READ {phone} ON GRAPH veiled TO guests":
+        leader.write(statement)
+    run("lgraph_export", tmp_path, f"--uri {leader.bolt_uri} --database veiled --to export")
+    leader.write("CREATE DATABASE filled")
+    leader.write("USE filled CREATE ({phone: 1})")
+    arguments = f"--online --uri {leader.bolt_uri} --database filled --from export --resume"
+    assert "no journal" in load(tmp_path, arguments, code=1)
+    assert value(leader, "system", "SHOW PRIVILEGES YIELD graph WHERE graph = 'filled' RETURN count(*)") == 0
+
+
 def test_an_export_ends_although_a_trigger_is_kept_busy(cluster, tmp_path):
     leader = cluster.leader()
     leader.write("CREATE DATABASE busy")

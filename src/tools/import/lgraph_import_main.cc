@@ -466,7 +466,8 @@ Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, I
       return bad_input(
           "the export has denials, which would also hide the data that this database has already. Import into an "
           "empty database, or remove \"denials\" from export.json and write the DENY commands yourself");
-    GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
+    // The first run has stored the denials. If there was no such run, they would hide other data.
+    if (nodes.empty()) GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
   }
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
   GRAFT_TRY_ASSIGN(const ImportTag tag, ImportTag::attach(*journal));
