@@ -43,10 +43,9 @@ programs: configure
 	@python3 packaging/notices.py build/THIRD-PARTY-NOTICES
 
 # docs/start/install.md. Under sudo it builds nothing, since root seldom has Rust: run `make programs` first.
-# The names of the functions stay in the programs, for crash reports.
 install: $(if $(SUDO_USER),,programs)
 	cmake --install build --prefix $(PREFIX)
-	strip --strip-debug $(INSTALLED)
+	packaging/strip-programs $(INSTALLED)
 	packaging/add-runtime $(DESTDIR)$(PREFIX)
 
 # Leaves the configuration and the data.

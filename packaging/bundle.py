@@ -54,7 +54,7 @@ def bundle(programs: Path, out: Path) -> None:
     output("cc", "-O2", "-Wall", "-shared", "-fPIC", "-o", libraries / RELOCATE, ROOT / "packaging/dist/relocate.c")
     for name in PROGRAMS:
         shutil.copy(programs / name, binaries)
-        output(ROOT / "packaging/strip-debug", binaries / name)
+        output(ROOT / "packaging/strip-programs", binaries / name)
         output("patchelf", "--add-needed", RELOCATE, binaries / name)
         # Unlike RUNPATH, RPATH also serves the libraries' own needs, and goes before LD_LIBRARY_PATH.
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/graft", binaries / name)
