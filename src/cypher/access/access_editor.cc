@@ -268,6 +268,7 @@ void AccessEditor::create_role(const std::string& name, const std::string& copie
     role.privileges = source->privileges;
   }
   put_role(name, role);
+  copy_kept_denials(copied, name);
 }
 
 void AccessEditor::rename_role(const std::string& name, const std::string& to, bool if_exists) {
@@ -282,6 +283,7 @@ void AccessEditor::rename_role(const std::string& name, const std::string& to, b
   if (graph::find_role(view(), to))
     reject("Failed to rename the specified role '{}' to '{}': Role '{}' already exists.", name, to, to);
   put_role(to, *role);
+  copy_kept_denials(name, to);
   replace_role(name, to);
   context_.writer().set_system_record(std::string(graph::kRenamedRolePrefix) + name, to);
   erase_role(name);
@@ -300,6 +302,7 @@ void AccessEditor::drop_role(const std::string& name, bool if_exists) {
 }
 
 void AccessEditor::erase_role(const std::string& name) {
+  copy_kept_denials("", name);
   context_.writer().set_system_record(graph::role_key(name),
                                       graph::is_built_in_role(name) ? graph::dropped_role() : std::string());
 }
@@ -317,12 +320,16 @@ void AccessEditor::replace_role(const std::string& role, const std::string& by) 
     std::sort(changed.roles.begin(), changed.roles.end());
     put_user(name, changed);
   }
+}
+
+void AccessEditor::copy_kept_denials(const std::string& from, const std::string& to) {
   for (const auto& [key, record] : view().system_records(graph::kKeptDenialsPrefix)) {
     context_.tick();
-    graph::Denials denials = graph::decode_denials(record).value_or(graph::Denials());
-    for (graph::Denial& denial : denials)
-      if (denial.role == role) denial.role = by;
-    std::erase_if(denials, [](const graph::Denial& denial) { return denial.role.empty(); });
+    graph::Denials denials;
+    for (const graph::Denial& denial : graph::decode_denials(record).value_or(graph::Denials())) {
+      if (denial.role != to) denials.push_back(denial);
+      if (denial.role == from) denials.push_back({to, denial.privilege});
+    }
     if (const std::string changed = graph::encode_denials(denials); changed != record)
       context_.writer().set_system_record(key, changed);
   }

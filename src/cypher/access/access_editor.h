@@ -65,8 +65,10 @@ class AccessEditor {
   }
   void apply(const UserSettings& settings, graph::UserRecord* user);
   void refuse_immutable(const graph::Privilege& privilege) const;
-  // In the users and in the denials of dropped databases. An empty `by` removes the role there.
+  // In the users. An empty `by` removes the role there.
   void replace_role(const std::string& role, const std::string& by);
+  // Replaces the denials that UNDROP would give to the role `to` by those of `from`, or by none if `from` is empty.
+  void copy_kept_denials(const std::string& from, const std::string& to);
   void erase_role(const std::string& name);
 
   QueryContext& context_;

@@ -263,6 +263,22 @@ def test_an_undropped_database_regains_the_denials_of_a_renamed_role(server):
         assert attempt(driver, "CREATE ()", database="open") == []
 
 
+def test_an_undropped_database_hides_its_data_from_the_copy_of_a_role(server):
+    server.write("CREATE DATABASE away")
+    server.write("USE away CREATE ({phone: 1})")
+    name = new_user(server, "DENY READ {phone} ON GRAPH away")
+    for statement in (
+        "DROP DATABASE away",
+        f"CREATE ROLE successor AS COPY OF {name}",
+        f"GRANT ROLE successor TO {name}",
+        f"DROP ROLE {name}",
+        "UNDROP DATABASE away",
+    ):
+        server.write(statement)
+    with server.driver(auth=(name, PASSWORD)) as driver:
+        assert attempt(driver, "MATCH (n) RETURN n.phone", database="away") == [[None]]
+
+
 def test_an_erasure_ends_projections_and_spares_copies_of_an_empty_graph(server):
     template, first, second = (f"tenant{next(NUMBERS)}" for _ in range(3))
     server.write(f"CREATE DATABASE {template}")
