@@ -37,6 +37,8 @@ void GraphMutations::trim_history(bool purge) {
 }
 
 void GraphMutations::protect_history() {
+  // A reader can repair nothing, and must not keep old values readable beyond the database's retention time.
+  if (state_->privileges.applies() && !state_->privileges.rights()->may_write_anything()) return;
   if (state_->writer.may_write(kFormatWithProtectedHistory)) state_->ask_history(HistoryRequest::kProtect);
 }
 

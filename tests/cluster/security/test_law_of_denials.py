@@ -8,7 +8,7 @@ import re
 
 import neo4j
 import pytest
-from harness import ROOT, Server
+from harness import ROOT, Server, wait_for
 
 PASSWORD = "a long secret"
 NUMBERS = itertools.count()
@@ -277,6 +277,23 @@ def test_an_undropped_database_hides_its_data_from_the_copy_of_a_role(server):
         server.write(statement)
     with server.driver(auth=(name, PASSWORD)) as driver:
         assert attempt(driver, "MATCH (n) RETURN n.phone", database="away") == [[None]]
+
+
+def test_the_refused_undo_of_a_reader_does_not_prolong_the_history(server):
+    server.write("CREATE DATABASE brief")
+    name = new_user(server, "GRANT READ HISTORY ON DATABASE brief")
+    server.write("USE brief CREATE ({phone: 1})")
+    server.write("USE brief MATCH (n) REMOVE n.phone")
+    with server.driver(auth=(name, PASSWORD)) as driver, driver.session(database="brief") as session:
+
+        def refusal():
+            with pytest.raises(neo4j.exceptions.ClientError) as refused:
+                session.run("CALL db.undo.commits({after: 1})").consume()
+            return refused.value.message
+
+        assert "not allowed" in refusal()
+        server.write("ALTER DATABASE brief SET OPTION history {time: '2s'}")
+        wait_for(lambda: "not in the history" in refusal(), "the commit leaves the history", 10, interval=0.2)
 
 
 def test_an_erasure_ends_projections_and_spares_copies_of_an_empty_graph(server):
