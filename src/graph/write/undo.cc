@@ -112,14 +112,19 @@ std::optional<UndoConflict> UndoPlan::conflict_of_creation(const Event& event) c
   const LaterChanges& changes = later(event.entity);
   for (const auto& [key, value] : state().properties(*view_, event.entity))
     if (auto found = property_conflict(event.entity, key)) return found;
-  for (const auto& [key, overwritten] : changes.properties)
+  // What later commits have added and removed again is not lost with the entity.
+  for (const auto& [key, overwritten] : changes.properties) {
+    if (overwritten.value.is_null()) continue;
     if (auto found = property_conflict(event.entity, key)) return found;
+  }
   if (!event.entity.is_node()) return std::nullopt;
   const NodeId node = event.entity.id();
   for (const LabelId label : state().labels(*view_, node))
     if (auto found = label_conflict(node, label)) return found;
-  for (const auto& [label, overwritten] : changes.labels)
+  for (const auto& [label, overwritten] : changes.labels) {
+    if (!overwritten.value) continue;
     if (auto found = label_conflict(node, label)) return found;
+  }
   const std::optional<RelationshipId> attached = state().find_attached(*view_, node, [&](RelationshipId id) {
     return own_.changed.contains(EntityRef::relationship(id)) && !kept_relationships_.contains(id);
   });

@@ -395,6 +395,15 @@ def test_a_later_commit_that_writes_the_jobs_value_anew_is_a_conflict_until_it_i
     assert db.undo(job)["commitsUndone"] == 1 and db.content() == before
 
 
+def test_a_lock_that_was_set_and_removed_does_not_keep_a_created_node(db):
+    db.run("UNWIND range(1, 4) AS i CALL (i) { CREATE (:Bike {id: i}) } IN TRANSACTIONS OF 2 ROWS")
+    statement = db.last_statement()
+    db.run("MATCH (b:Bike) SET b.lock = true, b:Locked")
+    db.run("MATCH (b:Bike) REMOVE b.lock, b:Locked")
+    db.run(UNDO, id=statement)
+    assert db.bikes() == 0
+
+
 def test_a_skipped_commit_stays_whole_although_an_earlier_one_wrote_the_same_value(db):
     db.run("CREATE (:Bike {price: 1})")
     for change in "b.price = 2", "b.price = 3", "b.price = 2, b.color = 'red'", "b.color = 'blue'":

@@ -39,7 +39,7 @@ def reversible_part(now, before, after, kept):
         else:
             has_conflict = True
     created = (after.keys() - before.keys()) & now.keys()
-    untouched = {id for id in created if now[id] == after[id]} - {id for id, _ in kept}
+    untouched = {id for id in created if now[id] == after[id] and all((id, key) not in kept for key in now[id])}
     needed = {end for id in now.keys() - untouched for end in now[id][ENDS]}
     return result | dict.fromkeys(untouched - needed), has_conflict or untouched - needed != created
 
