@@ -141,7 +141,8 @@ void declare_options(ProcedureRegistry& registry) {
       for (const HelpSection& section : help_sections()) {
         if (section.keys.size() == 0 || !describes(section, amended.name)) continue;
         for (const HelpKey& key : section.keys) {
-          if (const ProcedureInput* argument = argument_with(key, amended))
+          const ProcedureInput* argument = argument_with(key, amended);
+          if (argument != nullptr && !std::ranges::contains(argument->options, key.key))
             amended.inputs[static_cast<size_t>(argument - amended.inputs.data())].options.emplace_back(key.key);
         }
       }
