@@ -256,6 +256,12 @@ def test_a_link_moves_under_a_maximum(step, online_server, option):
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id") == [(2, 2)]
 
 
+def test_a_key_that_no_stored_node_has_doubles_no_node(step, online_server):
+    step("--merge --nodes P=p.csv", p="id\n1\n")
+    assert "none of them has that property" in step("--merge --nodes P=p.csv", 1, p="ID\n1\n")
+    assert rows(online_server, "MATCH (p:P) RETURN p.id") == [(1,)]
+
+
 def test_a_further_label_doubles_no_node(step, online_server):
     step("--nodes P=p.csv", p="id\n1\n")
     assert "name the label P first" in step("--merge --nodes Emp:P=p.csv", 1)

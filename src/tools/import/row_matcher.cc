@@ -138,7 +138,10 @@ Status RowMatcher::prepare(ImportSource& source) {
     return bad_input(
         "{}: --merge finds nodes by their label and their key: give {}", source.paths.front(),
         source.names.empty() ? "--nodes LABEL=FILE" : fmt::format("--key {}.COLUMN", source.names.front()));
-  if (source.format == TableFormat::kDatabase || source.names.empty()) return {};
+  if (source.names.empty()) return {};
+  for (const std::string& property : source.key)
+    if (std::ranges::contains(names, property)) GRAFT_TRY(check_key_is_stored(source, property));
+  if (source.format == TableFormat::kDatabase) return {};
   for (SourceColumn& column : source.columns) {
     if (!column.stored() || column.type.declared()) continue;
     const std::string statement = fmt::format("MATCH {0} WHERE n.{1} IS NOT NULL RETURN n.{1} LIMIT {2}",
@@ -154,6 +157,19 @@ Status RowMatcher::prepare(ImportSource& source) {
     column.type = column.stored_type;
   }
   return {};
+}
+
+// Otherwise no row would find its entity, and all would be stored a second time.
+Status RowMatcher::check_key_is_stored(const ImportSource& source, const std::string& property) {
+  const std::string statement =
+      fmt::format("RETURN EXISTS {{ MATCH {0} }} AND NOT EXISTS {{ MATCH {0} WHERE n.{1} IS NOT NULL }}",
+                  pattern_of_stored(source.entity, source.names.front()), graph::quoted_name(property));
+  GRAFT_TRY_ASSIGN(const auto lacks_key, database_.rows_with_retries(statement, {}));
+  if (!lacks_key.at(0)[0].as_boolean()) return {};
+  return bad_input(
+      "{}: --merge finds the stored {} by '{}', but none of them has that property, or you may not read it. Give the "
+      "column the name of the stored key, or choose another with --key. If all rows are new, leave out --merge",
+      source.paths.front(), source.names.front(), property);
 }
 
 Result<RowMatcher::Entries*> RowMatcher::entries_of(const Identity& identity) {

@@ -65,6 +65,7 @@ class RowMatcher {
   };
 
   Status find_former_links(const SourceReference& reference, StatedKey* key);
+  Status check_key_is_stored(const ImportSource& source, const std::string& property);
   Status check_other_labels(const Identity& identity, ImportBatch* batch);
   Status check_table(const ImportSource& table, const std::vector<ImportSource>& all,
                      const std::vector<std::string>& labels, const std::vector<std::string>& types) const;
