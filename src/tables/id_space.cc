@@ -48,12 +48,11 @@ void IdSpace::set(const Value& key, graph::NodeId node) {
   }
 }
 
-void IdSpace::forget_nodes_from(graph::NodeId first) {
-  for (graph::NodeId& node : dense_)
-    if (node >= first) node = graph::kNoId;
-  const auto is_forgotten = [&](const auto& entry) { return entry.second >= first; };
-  absl::erase_if(sparse_, is_forgotten);
-  absl::erase_if(named_, is_forgotten);
+void IdSpace::forget_nodes(absl::FunctionRef<bool(graph::NodeId)> is_forgotten) {
+  std::ranges::replace_if(dense_, is_forgotten, graph::kNoId);
+  const auto has_forgotten_node = [&](const auto& entry) { return is_forgotten(entry.second); };
+  absl::erase_if(sparse_, has_forgotten_node);
+  absl::erase_if(named_, has_forgotten_node);
 }
 
 }  // namespace graft::tools

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
 
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ class IdSpace {
   bool has_end(std::string_view text) const { return find_end(id_key(graph::Value::string(text))) != graph::kNoId; }
   void set(const graph::Value& key, graph::NodeId node);
   bool empty() const { return sets_ == 0 && named_.empty(); }  // no key has been set
-  void forget_nodes_from(graph::NodeId first);
+  void forget_nodes(absl::FunctionRef<bool(graph::NodeId)> is_forgotten);
 
  private:
   // Most inputs number their nodes from 0 or 1; an array serves those with fewer cache misses and bytes.

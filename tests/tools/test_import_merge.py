@@ -262,6 +262,14 @@ def test_a_key_that_no_stored_node_has_doubles_no_node(step, online_server):
     assert rows(online_server, "MATCH (p:P) RETURN p.id") == [(1,)]
 
 
+def test_a_replaced_key_finds_no_node(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.code"
+    step(command, c="id,code\n1,A\n", o="id,buyer\n1,A\n")
+    assert "dangling" in step(command, 1, c="id,code\n1,Z\n", o="id,buyer\n2,A\n")
+    step(command, o="id,buyer\n2,Z\n")
+    assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.id, c.code ORDER BY o.id") == [(1, "Z"), (2, "Z")]
+
+
 def test_a_further_label_doubles_no_node(step, online_server):
     step("--nodes P=p.csv", p="id\n1\n")
     assert "name the label P first" in step("--merge --nodes Emp:P=p.csv", 1)

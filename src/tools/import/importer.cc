@@ -189,6 +189,7 @@ Status Importer::create_nodes(const std::string& path, MissingNodes* missing) {
 
 // Follows the links of --link, once all files of nodes have been read.
 Status Importer::finish_nodes() {
+  linker_->forget_former_keys();
   std::map<IndexName, MissingNodes> missing;
   linker_->for_waiting_keys([&](const ImportSource& source, const SourceReference& reference, const graph::Value& key) {
     if (source.create_nodes)

@@ -50,7 +50,7 @@ void KeyLinker::start_over(graph::NodeId first_forgotten) {
   GRAFT_CHECK(first_forgotten < kSeveralNodes);
   for (auto& [name, index] : indexes_) {
     GRAFT_CHECK(index.unfinished_sources == 0);
-    index.ids.forget_nodes_from(first_forgotten);
+    index.ids.forget_nodes([&](graph::NodeId node) { return node >= first_forgotten; });
     index.texts = index.had_texts;
   }
   tallies_.clear();
@@ -67,16 +67,23 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
     const auto key = static_cast<size_t>(std::ranges::find(*batch->keys, name.parts.front()) - batch->keys->begin());
     for (const ImportBatch::Row& row : batch->rows) {
       if (name.owner.empty() ? keys.empty() : std::ranges::count(batch->names[row.names], name.owner) == 0) continue;
+      const size_t before = properties.size();
       for (size_t at = row.first_value; at < row.first_value + row.value_count; ++at) {
         if (batch->value_keys[at] != key) continue;
         properties.emplace_back(&index, id_key(batch->values[at]), &row);
         index.texts = batch->values[at].type() == graph::ValueType::kString;
       }
+      if (properties.size() == before && row.stored != graph::kNoId && batch->has_true_nulls &&
+          key < batch->keys->size())
+        properties.emplace_back(&index, graph::Value(), &row);
     }
   }
   GRAFT_TRY(add_nodes_(batch));
   for (const auto& [index, key, row] : properties) {
     if (row->node == graph::kNoId) continue;
+    if (row->stored != graph::kNoId && (key.is_null() || index->ids.find(key) != row->node))
+      index->changed_keys[row->node] = key;
+    if (key.is_null()) continue;
     const Status added = add_unique_key(index->nodes, key, row->node, &index->ids);
     if (!added.ok() && std::ranges::count(constrained_keys_, index->nodes) == 0) return added;
   }
@@ -125,6 +132,16 @@ Status KeyLinker::finish(const ImportSource& source) {
     }
   }
   return {};
+}
+
+void KeyLinker::forget_former_keys() {
+  for (auto& [name, index] : indexes_) {
+    const auto changed = std::exchange(index.changed_keys, {});
+    if (changed.empty()) continue;
+    index.ids.forget_nodes([&](graph::NodeId node) { return changed.contains(node); });
+    for (const auto& [node, key] : changed)
+      if (!key.is_null() && index.ids.find(key) == graph::kNoId) index.ids.set(key, node);
+  }
 }
 
 void KeyLinker::for_waiting_keys(

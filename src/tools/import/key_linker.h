@@ -23,6 +23,7 @@ class KeyLinker {
     bool texts = false;      // the ids are stored as strings
     bool had_texts = false;  // the same, when the index was created
     size_t unfinished_sources = 0;
+    absl::flat_hash_map<graph::NodeId, graph::Value> changed_keys;  // of stored nodes; null if a row removes the key
   };
 
   KeyLinker(AddNodes add_nodes, AddRelationships add_relationships)
@@ -40,6 +41,8 @@ class KeyLinker {
   // Call expect() for all sources before the first batch, and finish() after each source's last batch.
   void expect(const ImportSource& source);
   Status finish(const ImportSource& source);
+  // Once all nodes have been added: lets no stored node be found by a key that its row has replaced.
+  void forget_former_keys();
   // The links of --link wait for the nodes of all files. The first call passes their keys, and the second follows them.
   void for_waiting_keys(
       const std::function<void(const ImportSource&, const SourceReference&, const graph::Value& key)>& use) const;
