@@ -162,8 +162,10 @@ const PlanNode* input_that_gives_order(const PlanNode& n) {
   return n.op == PlanOp::kApply && has_at_most_one_row(n.left) ? n.right : n.left;
 }
 
+// An ORDER BY that only picks one row leaves no order to keep.
 bool chooses_order(const PlanNode& n) {
-  return n.op == PlanOp::kSort || n.op == PlanOp::kTop || n.op == PlanOp::kProcedureCall || n.op == PlanOp::kUse;
+  if (n.op == PlanOp::kSort || n.op == PlanOp::kTop) return !has_at_most_one_row(&n);
+  return n.op == PlanOp::kProcedureCall || n.op == PlanOp::kUse;
 }
 
 bool any_chooses_order(const PlanNode* n);
@@ -185,7 +187,8 @@ bool any_chooses_order(const PlanNode* n) {
 
 // A subquery, a UNION and an unwound list can pass on the order of other operators. `n` is part of the plan `top`.
 bool may_have_chosen_order(const PlanNode& n, const PlanNode* top) {
-  if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left)) return any_chooses_order(n.right);
+  if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left))
+    return !has_at_most_one_row(n.right) && any_chooses_order(n.right);
   return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_chooses_order(top) : chooses_order(n);
 }
 
