@@ -123,22 +123,27 @@ class PageKeyFinder {
   }
 
   // The text often gives no label for the end of a relationship, or for a variable that a WITH passes on. Only
-  // statistics could tell the label, so the indexes of all labels count.
+  // statistics could tell the label, so the indexes of all labels count. So they do for a computed label.
   std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
     using enum graph::EntityKind;
     const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
     if (edge != g_.edges.end()) {
-      if (edge->kind != EdgeKind::kSimple || edge->types.size() != 1) return {};
+      if (edge->kind != EdgeKind::kSimple) return {};
       return graph::indexes_on(draft_.catalog(), kRelationship, edge->types);
     }
     std::vector<std::string> labels;
+    bool has_computed_label = false;
     for (const Expr* e : predicates_) {
-      if (is_label_test(e) && e->children[0]->slot == entity) labels.push_back(e->labels->name);
+      if (e->kind != ExprKind::kHasLabels || e->children[0]->kind != ExprKind::kVariable ||
+          e->children[0]->slot != entity)
+        continue;
+      plain_alternatives(e->labels, &labels);
+      has_computed_label |= !has_static_names(e->labels);
     }
     const SlotKind kind = draft_.plan().slots[entity].kind;
     if (kind != SlotKind::kNode && kind != SlotKind::kRelationship) return {};
     const graph::EntityKind entities = kind == SlotKind::kNode ? kNode : kRelationship;
-    if (!labels.empty() || (is_node(entity) && !is_end(entity)))
+    if (!has_computed_label && (!labels.empty() || (is_node(entity) && !is_end(entity))))
       return graph::indexes_on(draft_.catalog(), entities, labels);
     std::vector<const graph::IndexDefinition*> all;
     WorkMeter::steps(draft_.catalog().indexes().size());
