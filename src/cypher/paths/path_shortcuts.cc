@@ -58,7 +58,7 @@ bool PathShortcuts::is_planned(Phase phase) const {
                                [](const FoldInput& input) { return input.value->kind == ExprKind::kLiteral; });
   };
   return summary_->tries_state_graph && task_.to == graph::kNoId && automaton_.step_count() == 1 &&
-         automaton_.step(0).min <= 1 && std::ranges::all_of(summary_->folds, is_length) && summary_->positions.empty();
+         std::ranges::all_of(summary_->folds, is_length) && summary_->positions.empty();
 }
 
 // Enters the first planned phase from this one on.
@@ -102,7 +102,8 @@ bool PathShortcuts::run_phase(uint64_t until) {
 }
 
 // A tree has one path for each node, and listing them costs far less than their states. Reach counts a unit of work for
-// each node that it expands and for each relationship, of which a tree has one for each node.
+// each node that it expands and for each relationship, of which a tree has one for each node. It treats every lower
+// bound as 1, which suits this test, because the listing has to walk the shorter paths too.
 bool PathShortcuts::run_tree_test(uint64_t until) {
   const uint64_t& work = automaton_.search().work;
   if (!reach_) {

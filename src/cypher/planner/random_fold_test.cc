@@ -235,6 +235,19 @@ TEST_F(PathSummaries, GiveWayToTheListingWhereTheyDoNotFit) {
   EXPECT_EQ(mechanism_in(given), "listing");
 }
 
+TEST_F(PathSummaries, LeaveATreeToTheListing) {
+  database_ = std::make_unique<InProcessDatabase>();
+  ASSERT_TRUE(database_
+                  ->run("CREATE (a:Start) WITH a UNWIND range(1, 60) AS i CREATE (a)-[:R]->(n) "
+                        "WITH n UNWIND range(1, 100) AS j CREATE (n)-[:R]->()")
+                  .ok());
+  for (const auto& [least, count] : {std::pair("1", "6060 | "), std::pair("2", "6000 | ")}) {
+    const QueryAnswer given = run({}, std::format("MATCH (:Start)-[:R*{}..]->() RETURN count(*)", least)).value();
+    EXPECT_EQ(rows(given, false), std::vector<std::string>{count});
+    EXPECT_EQ(mechanism_in(given), "") << least;
+  }
+}
+
 TEST_F(PathSummaries, AHardQuestionNamesTheRemedyWhenItTimesOut) {
   make_diamonds(40);
   // A busy machine may use up a short limit before the listing has become long.
