@@ -284,14 +284,14 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   const PageKey& key = choose_page_key(keys);
   SlotSet ties = slots_that_show(*g, builder_.following_clauses());
   // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
-  // key.
+  // key. A selector that counts its paths leaves few enough to sort.
   int after_sort = INT_MAX;
   bool has_endless_paths = false, has_countless_paths = false;  // before the sort
   for (const GraphEdge& e : g->edges) {
     if (!is_long_path(e) || e.length.max) continue;
     if (e.clause > draft_.clause_of(key.order[0].slot)) {
       after_sort = std::min(after_sort, e.clause);
-    } else {
+    } else if (e.kind != EdgeKind::kSelected || selects_groups(*e.path)) {
       has_endless_paths = true;
       has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
     }

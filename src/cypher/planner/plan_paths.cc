@@ -83,8 +83,7 @@ void turn_for_reductions(PlanPathSearch* search) {
 }
 
 PathSelection selection_of(const PathPattern& path) {
-  const bool groups = path.selector == PathSelector::kAllShortest || path.selector == PathSelector::kShortestGroups ||
-                      path.selector == PathSelector::kAllShortestPathsFunction;
+  const bool groups = selects_groups(path);
   return {.kind = groups ? PathSelection::kShortestGroups : PathSelection::kShortest,
           .round_trips = !is_path_function(path)};
 }

@@ -63,6 +63,11 @@ bool plain_alternatives(const LabelExpr* labels, std::vector<std::string>* names
                      [&](const LabelExpr* child) { return plain_alternatives(child, names); });
 }
 
+bool selects_groups(const PathPattern& path) {
+  return path.selector == PathSelector::kAllShortest || path.selector == PathSelector::kShortestGroups ||
+         path.selector == PathSelector::kAllShortestPathsFunction;
+}
+
 bool is_path_function(const PathPattern& path) {
   return path.selector == PathSelector::kShortestPathFunction ||
          path.selector == PathSelector::kAllShortestPathsFunction;

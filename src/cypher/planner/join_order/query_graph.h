@@ -89,6 +89,7 @@ bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slot
 // The slots that are read while the edge is searched: those that the patterns and predicates inside it mention.
 SlotSet read_by_steps(const GraphEdge& e);
 bool is_path_function(const PathPattern& path);  // shortestPath() or allShortestPaths()
+bool selects_groups(const PathPattern& path);    // all paths of some lengths, instead of a given number of paths
 
 // Takes the equalities that tie the two sides: (expression of the left side, expression of the right one). They are
 // marked as done. A join cannot defer errors, so an equality that is early on both sides remains a filter.
