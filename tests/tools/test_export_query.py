@@ -53,6 +53,11 @@ def test_a_null_inside_a_list_or_a_map_is_no_text(export):
     assert json.loads(line) == {"items": [1, None, "null"], "map": {"a": None}}
 
 
+def test_an_unknown_extension_chooses_no_format(export):
+    assert "--format" in export("r.xlsx", code=1)
+    assert pq.read_table(export("R.PARQUET"))["i"].to_pylist() == [1, 2]
+
+
 def test_a_long_result(export):
     table = pq.read_table(export("r.parquet", "UNWIND range(1, 60000) AS i RETURN i, 'row ' + i AS text"))
     assert table["i"].to_pylist() == list(range(1, 60001))

@@ -2,7 +2,7 @@
 
 #include "tools/export/query_export.h"
 
-#include <absl/strings/match.h>
+#include <absl/strings/ascii.h>
 
 #include "base/codec.h"
 #include "graph/value/nested_value.h"
@@ -142,15 +142,17 @@ Result<uint64_t> write_query(env::FileSystem& files, Client& client, const std::
 }  // namespace
 
 std::string format_of_extension(const std::string& path) {
-  const std::string name = path.substr(path.rfind('/') + 1);
+  const std::string name = absl::AsciiStrToLower(path.substr(path.rfind('/') + 1));
   if (name.ends_with(".parquet")) return "parquet";
-  return absl::StrContains(name, ".json") || absl::StrContains(name, ".ndjson") ? "jsonl" : "csv";
+  if (name.contains(".json") || name.contains(".ndjson")) return "jsonl";
+  return name.contains(".csv") ? "csv" : "";
 }
 
 Result<uint64_t> export_query(env::FileSystem& files, const Target& target, const std::string& statement,
                               const ExportOptions& options) {
   const std::string& path = options.directory;
-  if (options.format == "cypher") return bad_input("--query writes csv, jsonl or parquet: change --format");
+  if (options.format.empty() || options.format == "cypher")
+    return bad_input("--query writes csv, jsonl or parquet: end the name of --to with one of those, or give --format");
   if (options.spreadsheet && options.format != "csv") return bad_input("--spreadsheet writes CSV: leave out --format");
   if (!options.compression.empty() && !path.ends_with('.' + options.compression))
     return bad_input("with --query, the name of the file says how it is compressed: end --to with .{}",

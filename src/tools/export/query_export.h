@@ -9,7 +9,7 @@ namespace graft::tools {
 Result<uint64_t> export_query(env::FileSystem& files, const Target& target, const std::string& statement,
                               const ExportOptions& options);
 
-// Returns the format that a file's extension names, or "csv".
+// Returns the format that a file's extension names, or the empty string.
 std::string format_of_extension(const std::string& path);
 
 }  // namespace graft::tools
