@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(graft VERSION 0.10.0 LANGUAGES C CXX)  # set by scripts/version.py
+project(graft VERSION 0.11.0 LANGUAGES C CXX)  # set by scripts/version.py
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

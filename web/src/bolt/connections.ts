@@ -115,7 +115,7 @@ export class Connections {
       const { login } = this;
       const auth = 'tokens' in login ? bearerOf(login.tokens) : neo4j.auth.basic(login.user, login.password);
       driver = neo4j.driver(`bolt://${address}`, auth, {
-        userAgent: 'graft-browser/0.10.0',
+        userAgent: 'graft-browser/0.11.0',
         useBigInt: true,
         fetchSize: 10_000, // rows per request: a million rows take a hundred requests
         connectionTimeout: 2500,
