@@ -22,6 +22,9 @@ class WorkMeter {
     if ((left_ -= static_cast<int64_t>(n)) < 0) look();
   }
 
+  // This thread's steps up to its last check. One call of steps() may bring far more than lie between two checks.
+  static uint64_t checked_steps() { return checked_steps_; }
+
   static void check_at_next_step() { left_ = 0; }  // for long waits in code that must not throw
 
   // Call before a large allocation. Throws if the statement may not have that much memory.
@@ -55,11 +58,13 @@ class WorkMeter {
  private:
   static constexpr int64_t kStepsPerCheck = 4096;
   static void look() {
+    checked_steps_ += static_cast<uint64_t>(kStepsPerCheck - left_);
     left_ = kStepsPerCheck;
     if (check_ != nullptr) check_(owner_);
   }
 
   static inline constinit thread_local int64_t left_ = kStepsPerCheck;
+  static inline constinit thread_local uint64_t checked_steps_ = 0;
   static inline constinit thread_local Check check_ = nullptr;
   static inline constinit thread_local Room room_ = nullptr;
   static inline constinit thread_local void* owner_ = nullptr;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/error_detail.h"
+#include "base/work_meter.h"
 #include "cypher/expression/data_error.h"
 #include "cypher/expression/evaluator.h"
 #include "cypher/functions/registry.h"
@@ -144,6 +145,7 @@ class CompiledCondition {
     graph::ConditionOutcome outcome;
     clock_.looks = 0;
     const QueryContext::Stretch stretch(context_);
+    const uint64_t steps_before = WorkMeter::checked_steps();
     std::ranges::copy(values, locals_.begin() + tree_.first_key_slot);
     try {
       outcome.holds = std::ranges::all_of(parts_, [&](const Part& part) { return passes(part); });
@@ -151,7 +153,8 @@ class CompiledCondition {
       outcome.error = is_data_error(error.code) ? error.message : "checking it takes too much work or memory";
     }
     std::ranges::fill(locals_, graph::Value());
-    outcome.steps = clock_.looks * kStepsPerLook;
+    // A long match announces all its steps at once, which is only one look. Backtracking looks without any steps.
+    outcome.steps = std::max(clock_.looks * kStepsPerLook, WorkMeter::checked_steps() - steps_before);
     return outcome;
   }
 

@@ -118,3 +118,13 @@ def test_rules_beside_counters_long_searches_undo_and_the_past(standalone: Serve
                 with timed.refused("TransactionTimedOutClientConfiguration"):
                     timed.write("UNWIND range(1, 50000) AS x CREATE (:Slow {x: x})", explicit)
         assert db.value("MATCH (s:Slow) RETURN count(s)") == 0
+
+
+def test_a_timeout_ends_many_long_matches_of_a_condition(standalone: Server) -> None:
+    # Each match takes about a tenth of a second. If they counted as cheap, they would all run on the lane, where
+    # nothing ends them and all other writers wait.
+    with Graph(standalone) as db, Graph(standalone, tx_timeout=500) as timed:
+        db.plain(r"CREATE CONSTRAINT FOR (t:Text) REQUIRE t.s =~ '[\\p{L} ]{1,900}.*[\\p{L} ]{900}'")
+        with timed.refused("TransactionTimedOutClientConfiguration"):
+            timed.plain("UNWIND range(1, 70) AS i CREATE (:Text {s: $s})", s="é" * 3000)
+        assert db.nodes() == 0
