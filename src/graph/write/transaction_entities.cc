@@ -248,7 +248,11 @@ void GraphMutations::State::record_property(EntityKind kind, uint64_t id, Proper
 // No constraint compares maps, so a replay cannot tell that the values between the first and the last are missing.
 Status GraphMutations::State::overwrite_property(EntityKind kind, uint64_t id, PropertyKeyId key, const Value& value) {
   constexpr size_t kLargeMapBytes = 256;  // a smaller map is not worth its entry in stored_maps
-  if (value.type() != ValueType::kMap) return set_property(kind, id, key, value, true);
+  if (value.type() != ValueType::kMap) {
+    GRAFT_TRY(set_property(kind, id, key, value, true));
+    stored_maps.erase({kind, id, key});  // the next map must be recorded, or a replay would check this value's type
+    return {};
+  }
   const Mark before = here();
   GRAFT_TRY(set_property(kind, id, key, value, true));
   if (change_bytes() - before.changes < kLargeMapBytes) return {};

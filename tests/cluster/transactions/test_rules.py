@@ -128,3 +128,16 @@ def test_a_timeout_ends_many_long_matches_of_a_condition(standalone: Server) -> 
         with timed.refused("TransactionTimedOutClientConfiguration"):
             timed.plain("UNWIND range(1, 70) AS i CREATE (:Text {s: $s})", s="é" * 3000)
         assert db.nodes() == 0
+
+
+def test_a_replay_sees_the_map_that_has_replaced_another_type(standalone: Server) -> None:
+    with Graph(standalone) as db, Graph(standalone) as other:
+        db.each(
+            "ALTER DATABASE default SET OPTION nestedProperties 'ON'",
+            "ALTER CURRENT GRAPH TYPE ADD {(:Doc => {meta :: MAP})}",
+            "CREATE (:Draft), (:Other)",
+        )
+        with db.begun() as run:
+            run("MATCH (n:Draft) SET n.meta = $map SET n.meta = 5 SET n.meta = $map SET n:Doc", map={"k": "x" * 400})
+            other.plain("CREATE (:Other)")  # so that the lane replays the transaction
+        assert db.value("MATCH (n:Doc) RETURN size(n.meta.k)") == 400
