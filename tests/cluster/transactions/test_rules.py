@@ -141,3 +141,21 @@ def test_a_replay_sees_the_map_that_has_replaced_another_type(standalone: Server
             run("MATCH (n:Draft) SET n.meta = $map SET n.meta = 5 SET n.meta = $map SET n:Doc", map={"k": "x" * 400})
             other.plain("CREATE (:Other)")  # so that the lane replays the transaction
         assert db.value("MATCH (n:Doc) RETURN size(n.meta.k)") == 400
+
+
+def test_a_triggers_violation_describes_no_hidden_node(standalone: Server) -> None:
+    with Graph(standalone) as db:
+        db.each(
+            "CREATE CONSTRAINT funded FOR (a:Account) REQUIRE a.balance >= 0",
+            "CREATE (:Account {balance: 5})",
+            "CALL apoc.trigger.add('pay', 'MATCH (a:Account) SET a.balance = a.balance - 9', {phase: 'before'})",
+        )
+        db.admin("CREATE USER buyer SET PASSWORD 'a long secret' CHANGE NOT REQUIRED")
+        db.admin("GRANT ROLE publisher TO buyer")
+        db.admin("DENY TRAVERSE ON GRAPH * NODES Account TO publisher")
+    with (
+        standalone.driver(auth=("buyer", "a long secret")) as driver,
+        pytest.raises(neo4j.exceptions.ConstraintError) as refusal,
+    ):
+        driver.execute_query("CREATE (:Order)")
+    assert refusal.value.message == "An entity that you may not see violates the constraint `funded`."

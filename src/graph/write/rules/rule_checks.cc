@@ -217,6 +217,11 @@ Error RuleChecker::violation(const Rule& rule, uint64_t id, std::string_view fin
   const ErrorDetail detail = rule.kind == ConstraintKind::kImpliedLabel ? ErrorDetail::kMissingLabel
                              : requires_label(rule.kind)                ? ErrorDetail::kMissingEndLabel
                                                                         : ErrorDetail::kGraphShape;
+  // A trigger may change an entity that the transaction's user cannot see.
+  const RestrictedReads* const user = restricted_ ? restricted_->restriction() : nullptr;
+  if (user != nullptr && !(rule.entity == EntityKind::kNode ? user->sees_node(id) : user->sees_relationship(id)))
+    return {ErrorCode::kConstraintViolation,
+            fmt::format("An entity that you may not see violates the constraint `{}`.", shown_name(rule)), detail};
   return {ErrorCode::kConstraintViolation,
           fmt::format("{} violates the constraint `{}`: {}.",
                       entity_with_token(catalog(), rule.entity, id, rule.label_or_type), shown_name(rule), finding),
