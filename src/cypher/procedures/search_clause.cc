@@ -7,7 +7,7 @@
 #include "cypher/runtime/query_context.h"
 #include "cypher/search/text_search.h"
 #include "cypher/search/vector_search.h"
-#include "graph/search/vector_pages.h"
+#include "graph/read/unrecorded_counts.h"
 
 namespace graft::cypher {
 namespace {
@@ -46,12 +46,16 @@ class OpenVectorSearch final : public OpenSearch {
   }
   bool is_empty() const { return query_.empty(); }
 
-  // Beyond these depths the derived index would compare all its codes (search/derived_index_search.cc).
+  // Beyond these depths a listing is the faster way. Its cost depends on all entities with the index's labels or types,
+  // of which only a few may have a vector.
   size_t depth_for(size_t n) const override {
-    constexpr size_t kDeepestWalk = 4096, kVectorsPerHit = 32;
+    constexpr size_t kDeepestWalk = 4096, kEntitiesPerHit = 32;
     if (index_.state != graph::IndexState::kOnline) return 0;
     if (2 * reliable_hits(n) < 3 * reliable_hits(n / 4)) n *= 4;  // this depth would add few hits to the last round's
-    return n <= kDeepestWalk && n <= graph::all_vectors(context_.view(), index_).count / kVectorsPerHit ? n : 0;
+    const graph::UnrecordedCounts counts(context_.view());
+    uint64_t entities = 0;
+    for (const uint32_t token : index_.labels_or_types) entities += counts.entities(index_.entity, token);
+    return n <= kDeepestWalk && n <= entities / kEntitiesPerHit ? n : 0;
   }
   uint64_t entities_scanned() const override { return vectors_without_graph(context_.view(), indexes_, index_); }
   // A walk for n hits examines at least 2n candidates, and its recall falls towards their end. Beyond the first hits,
