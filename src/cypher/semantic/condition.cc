@@ -93,6 +93,8 @@ class ConditionTree {
     if (e->kind == ExprKind::kFunction && !is_repeatable(*e)) refuse_condition(e->name + "()");
     matches_patterns |= e->kind == ExprKind::kRegexMatch;
     for (Expr* child : e->children) bind(child);
+    // In an expression, `n.key IS UNIQUE` tests a label of that name. No value of a property could pass it.
+    if (e->kind == ExprKind::kHasLabels) refuse_condition("IS UNIQUE, IS KEY or a label");
   }
 
   // Functions such as keys() and date() read the graph or the clock only for arguments that a condition cannot have,
