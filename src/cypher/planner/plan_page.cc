@@ -102,16 +102,17 @@ Origins origins_of(const PlanStream& s, const PlanNode* input) {
   return origins;
 }
 
+bool has_same_access(const OrderKey& a, const OrderKey& b) {
+  if (a.access == nullptr || b.access == nullptr) return a.access == b.access;
+  return a.access->name == b.access->name && a.path() == b.path();
+}
+
 // The key in terms of the column, if that holds the key or its entity.
 std::optional<OrderKey> as_column(const OrderKey& key, Slot column, const OrderKey& origin) {
   if (origin.slot != key.slot) return std::nullopt;
   if (origin.access == nullptr) return OrderKey{.slot = column, .access = key.access};
-  if (origin.access->kind != key.access->kind || origin.access->name != key.access->name) return std::nullopt;
+  if (origin.access->kind != key.access->kind || !has_same_access(origin, key)) return std::nullopt;
   return OrderKey{.slot = column};
-}
-
-bool has_same_access(const OrderKey& a, const OrderKey& b) {
-  return a.access == nullptr || b.access == nullptr ? a.access == b.access : a.access->name == b.access->name;
 }
 
 // One part of the first key, in terms of a column that holds that part of some key in each branch.

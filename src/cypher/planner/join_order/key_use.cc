@@ -11,6 +11,7 @@ namespace {
 class KeyUse {
  public:
   KeyUse(const OrderKey& key, const QueryGraph& g) : key_(key.access), carriers_(g.introduced) {
+    for (size_t depth = key.path().size(); depth > 1; --depth) key_ = key_->children[0];
     for (const Slot node : g.nodes) carriers_.erase(node);
     carriers_.insert(key.slot);
   }

@@ -9,6 +9,7 @@
 #include "cypher/planner/join_order/key_use.h"
 #include "cypher/planner/join_order/seek_conditions.h"
 #include "cypher/semantic/analyzer.h"
+#include "graph/search/computed_keys.h"
 
 namespace graft::cypher {
 namespace {
@@ -20,6 +21,17 @@ std::optional<OrderKey> key_read_by(const Expr& e) {
   return OrderKey{.slot = e.children[0]->slot, .access = &e};
 }
 
+// The same, or a key inside such a property.
+std::optional<OrderKey> page_key_read_by(const Expr& e) {
+  const Expr* property = &e;
+  while (property->kind == ExprKind::kProperty && property->children[0]->kind == ExprKind::kProperty)
+    property = property->children[0];
+  std::optional<OrderKey> key = key_read_by(*property);
+  if (key) key->access = &e;
+  return key;
+}
+
+bool is_inner(const OrderKey& key) { return key.path().size() > 1; }
 bool is_id(const OrderKey& key) { return key.access->kind != ExprKind::kProperty; }
 
 bool has_part(const std::vector<OrderKey>& order, const OrderKey& key) {
@@ -81,7 +93,7 @@ class PageKeyFinder {
     const bool less = is_one_of(condition, {ExprKind::kLess, ExprKind::kLessEqual});
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
     const size_t greater = less == negated ? 0 : 1;
-    const std::optional<OrderKey> key = key_read_by(*condition->children[greater]);
+    const std::optional<OrderKey> key = page_key_read_by(*condition->children[greater]);
     if (!key || !g_.introduced.contains(key->slot) || !(is_id(*key) || is_indexed(*key))) return;
     const Expr* bound = condition->children[1 - greater];
     const SlotSet holders = slots_of(bound, g_.introduced);
@@ -159,13 +171,20 @@ class PageKeyFinder {
 
   bool is_indexed(const OrderKey& key) const {
     return std::ranges::any_of(indexes_of(key.slot), [&](const graph::IndexDefinition* index) {
-      return index->kind == graph::IndexKind::kRange && index->state == graph::IndexState::kOnline &&
-             std::ranges::count(key_names_of(*index, draft_.catalog()), key.access->name) > 0;
+      return index->state == graph::IndexState::kOnline && holds(*index, key);
     });
+  }
+
+  bool holds(const graph::IndexDefinition& index, const OrderKey& key) const {
+    std::vector<std::string> names = key_names_of(index, draft_.catalog());
+    if (!is_inner(key)) return index.kind == graph::IndexKind::kRange && std::ranges::contains(names, key.access->name);
+    names.append_range(graph::inner_path_of(index));
+    return index.kind == graph::IndexKind::kInnerKey && names == key.path();
   }
 
   // Whether matches that tie in the order have the same values in the index, and the order has one of those values.
   bool tells_apart(const std::vector<OrderKey>& order, const graph::IndexDefinition& index) const {
+    if (is_inner(order[0])) return holds(index, order[0]);
     std::vector<SeekCondition> conditions;
     conditions.reserve(predicates_.size());
     for (const Expr* e : predicates_) conditions.push_back({e});
@@ -187,7 +206,7 @@ class PageKeyFinder {
   // The key, and the further parts of a keyset cursor that begins with it.
   std::vector<OrderKey> cursor_from(const OrderKey& key) const {
     std::vector<OrderKey> parts = {key};
-    if (is_id(key)) return parts;
+    if (is_id(key) || is_inner(key)) return parts;
     for (const Expr* predicate : predicates_) {
       std::vector<OrderKey> read;
       add_keys_of(key.slot, *predicate, &read);

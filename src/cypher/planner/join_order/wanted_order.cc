@@ -72,6 +72,14 @@ bool is_limited_to_one_row(const PlanNode& n) {
 
 }  // namespace
 
+std::vector<std::string> OrderKey::path() const {
+  std::vector<std::string> names;
+  for (const Expr* e = access; e != nullptr && e->kind == ExprKind::kProperty; e = e->children[0])
+    names.push_back(e->name);
+  std::ranges::reverse(names);
+  return names;
+}
+
 bool OrderKey::follow(const Expr& e) {
   const bool accesses = access == nullptr && (is_id_call(e) || e.kind == ExprKind::kProperty);
   if (accesses) access = &e;
@@ -83,7 +91,8 @@ bool OrderKey::follow(const Expr& e) {
 Expr* expression_of(const OrderKey& key, Arena* arena) {
   if (key.access == nullptr) return variable_of(key.slot, arena);
   Expr* e = arena->make<Expr>(*key.access);
-  e->children = {variable_of(key.slot, arena)};
+  const Expr* map = key.path().size() > 1 ? e->children[0] : nullptr;
+  e->children = {expression_of({.slot = key.slot, .access = map}, arena)};
   return e;
 }
 
@@ -97,7 +106,7 @@ ServedOrder order_of_seek(const PlanIndexSeek& seek, std::span<const OrderKey> k
   const auto is_list = [&](size_t key) { return key < seek.keys.size() && seek.keys[key].kind == SeekKind::kIn; };
   bool directed = false;
   for (const OrderKey& key : keys) {
-    if (key.slot != seek.entity || key.access == nullptr || key.access->kind != ExprKind::kProperty) break;
+    if (key.slot != seek.entity || key.path().size() != 1) break;
     const auto at = static_cast<size_t>(std::ranges::find(seek.properties, key.access->name, &Token::name) -
                                         seek.properties.begin());
     if (at == seek.properties.size()) break;

@@ -17,8 +17,10 @@ namespace graft::cypher {
 struct OrderKey {
   Slot slot = kNoSlot;
   bool descending = false;
-  const Expr* access = nullptr;  // the property or id(); null: the value itself
+  const Expr* access = nullptr;  // the property or id(); null: the value itself. A page may have an inner key too.
 
+  // The property's name, followed by the inner keys. Empty for an id, and for the value itself.
+  std::vector<std::string> path() const;
   // Restates the key in terms of the expression that gives the slot its value. False: that is not possible.
   bool follow(const Expr& e);
 };
