@@ -111,6 +111,7 @@ describe.skipIf(!ready)('a CSV file', () => {
     ]);
     const buffer = Buffer.from('\ufeffid\tname\r\n1\t\r\n2\t李\r\n3\tCy\r\n', 'utf16le');
     await chooser.setFiles({ name: 'person.txt', mimeType: 'text/plain', buffer });
+    await field('Key, to update nodes that exist').selectOption('id');
     await click('Import 3 rows');
     await says('1 created, 1 changed, 1 unchanged.');
     await click('Close');
@@ -136,6 +137,7 @@ describe.skipIf(!ready)('a CSV file', () => {
   it('keeps the stored types in a second import, and doubles nothing', async () => {
     await at.ask("MATCH (p:Person {id: '4'}) SET p.id = 4");
     await drop('person.csv', 'id;size;born\n1;3.450,50;01.02.1980\n0815;;\n0815;;\n');
+    await field('Key, to update nodes that exist').selectOption('id');
     await says("column 'size'");
     await field('Type of size').selectOption('Float, as 1,5');
     await field('Type of born').selectOption('Date, as 31.01.1980');
@@ -148,6 +150,7 @@ describe.skipIf(!ready)('a CSV file', () => {
 
     await drop('knows.csv', 'Von;Nach;since\n1;2;1834\n2;1;\n');
     await field('Each row is').selectOption('a relationship');
+    await field('Key, to update relationships that exist').selectOption('ends');
     await field('Start: label of the node').fill('Person');
     await field('End: label of the node').fill('Nach');
     await click('Import 2 rows');
@@ -157,6 +160,22 @@ describe.skipIf(!ready)('a CSV file', () => {
     await says('1 created, 1 changed, 0 unchanged.');
     await click('Close');
     expect(await at.ask('MATCH ()-[r:KNOWS]->() RETURN count(r)')).toEqual([[3]]);
+  });
+
+  it('overwrites nothing unless the user has chosen a key', async () => {
+    await at.ask("CREATE (:Account {id: 1, name: 'Ann'})-[:PAID {amount: 100}]->(:Account {id: 2})");
+    await drop('account.csv', 'id,name\n1,Bo\n');
+    await says('Choose a key');
+    await click('Cancel');
+
+    await drop('paid.csv', 'from,to,amount\n1,2,7\n');
+    for (const end of ['Start', 'End']) await field(`${end}: label of the node`).fill('Account');
+    await says('Choose a key');
+    await field('Key, to update relationships that exist').selectOption('none');
+    await click('Import 1 row');
+    await says('Imported 1 row.');
+    await click('Close');
+    expect(await at.ask('MATCH ()-[p:PAID]->() RETURN p.amount ORDER BY p.amount')).toEqual([[7], [100]]);
   });
 
   it('creates the nodes of a list of edges, each once', async () => {

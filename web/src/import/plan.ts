@@ -112,9 +112,7 @@ const indexOn = (label: string, key: string): string => `CREATE INDEX IF NOT EXI
 
 const keyOf = (plan: Plan, properties: Property[]): Property[] => {
   if (plan.key === 'open')
-    throw new ImportError(
-      'The database has nodes with this label. Choose a key to update them, or “none” to add more.',
-    );
+    throw new ImportError('The database has such data already. Choose a key to update it, or “none” to add to it.');
   const key = properties.filter(({ column }) => column === plan.key);
   if (typeof plan.key === 'number' && !key.length)
     throw new ImportError('The key is a column that is left out. Give it a type, or choose another key.');

@@ -1,4 +1,4 @@
-// Reads a file with regard to what the database already holds, so that a second import updates the first.
+// Reads a file with regard to what the database already holds, so that a second import can update the first.
 import { connections } from '../app/session';
 import { earlierImport, keyColumns, type Plan } from './plan';
 import { readTable, type Reading, type Table } from './table';
@@ -10,12 +10,6 @@ export interface Source {
 }
 
 const sampled = 100; // stored nodes or relationships, whose values give the columns their types
-
-const updatingKey = ({ kind, columns }: Table): Plan['key'] => {
-  const id = columns.findIndex(({ role, name }) => role === 'ID' || (!role && name.toLowerCase() === 'id'));
-  if (id >= 0) return id;
-  return kind === 'nodes' ? 'open' : 'ends';
-};
 
 export const readSource = async (
   database: string,
@@ -29,7 +23,8 @@ export const readSource = async (
   const pattern = earlierImport(plan, first);
   const query = `MATCH ${pattern} RETURN properties(n) AS values LIMIT ${sampled}`;
   const earlier = pattern ? await connections().ask(database, query) : [];
-  const key = chosenKey ?? (earlier.length ? updatingKey(first) : 'none');
+  // Only the user knows whether a row with the same id or ends is a correction or, like a second payment, a new fact.
+  const key = chosenKey ?? (earlier.length ? 'open' : 'none');
   if (!earlier.length && key === 'none') return { table: first, options: reading, key };
   const stored = first.columns.map(({ name }, at) => [
     name,
