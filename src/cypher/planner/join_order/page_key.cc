@@ -102,7 +102,7 @@ class PageKeyFinder {
     if (!may_pass_on(*key, g_, following_)) return;
     PageKey found{.order = cursor_from(*key), .bound = bound, .holder = holder, .position = predicate.position};
     const auto has_index = [&](const auto& is_wanted) {
-      return std::ranges::any_of(indexes_of(key->slot), [&](const graph::IndexDefinition* index) {
+      return std::ranges::any_of(indexes_of(*key), [&](const graph::IndexDefinition* index) {
         return is_wanted(*index) && tells_apart(found.order, *index);
       });
     };
@@ -134,10 +134,11 @@ class PageKeyFinder {
     return is_node(holder) && !is_tied;
   }
 
-  // The text often gives no label for the end of a relationship, or for a variable that a WITH passes on. Only
-  // statistics could tell the label, so the indexes of all labels count. So they do for a computed label.
-  std::vector<const graph::IndexDefinition*> indexes_of(Slot entity) const {
+  // For the end of a relationship, or a variable that a WITH passes on, the text often omits the label that has the
+  // index. Only statistics could tell that label, so the indexes of all labels count, as they do for a computed label.
+  std::vector<const graph::IndexDefinition*> indexes_of(const OrderKey& key) const {
     using enum graph::EntityKind;
+    const Slot entity = key.slot;
     const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
     if (edge != g_.edges.end()) {
       if (edge->kind != EdgeKind::kSimple) return {};
@@ -155,8 +156,9 @@ class PageKeyFinder {
     const SlotKind kind = draft_.plan().slots[entity].kind;
     if (kind != SlotKind::kNode && kind != SlotKind::kRelationship) return {};
     const graph::EntityKind entities = kind == SlotKind::kNode ? kNode : kRelationship;
-    if (!has_computed_label && (!labels.empty() || (is_node(entity) && !is_end(entity))))
-      return graph::indexes_on(draft_.catalog(), entities, labels);
+    const std::vector<const graph::IndexDefinition*> own = graph::indexes_on(draft_.catalog(), entities, labels);
+    const bool has_key = std::ranges::any_of(own, [&](const auto* index) { return holds(*index, key); });
+    if (!has_computed_label && (has_key || (is_node(entity) && !is_end(entity)))) return own;
     std::vector<const graph::IndexDefinition*> all;
     WorkMeter::steps(draft_.catalog().indexes().size());
     for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
@@ -170,7 +172,7 @@ class PageKeyFinder {
   }
 
   bool is_indexed(const OrderKey& key) const {
-    return std::ranges::any_of(indexes_of(key.slot), [&](const graph::IndexDefinition* index) {
+    return std::ranges::any_of(indexes_of(key), [&](const graph::IndexDefinition* index) {
       return index->state == graph::IndexState::kOnline && holds(*index, key);
     });
   }
