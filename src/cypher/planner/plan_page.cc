@@ -163,35 +163,40 @@ const PlanNode* input_that_gives_order(const PlanNode& n) {
   return n.op == PlanOp::kApply && has_at_most_one_row(n.left) ? n.right : n.left;
 }
 
-// An ORDER BY that only picks one row leaves no order to keep.
-bool chooses_order(const PlanNode& n) {
-  if (n.op == PlanOp::kSort || n.op == PlanOp::kTop) return !has_at_most_one_row(&n);
-  return n.op == PlanOp::kProcedureCall || n.op == PlanOp::kUse;
-}
+// Finds the operators whose order a page has to keep.
+struct ChosenOrders {
+  // An ORDER BY that only picks one row leaves no order to keep. But a bound on a key with ties is more often a filter
+  // than a loop, and a sort would have to pick all such rows first.
+  bool is_for_unique_key;
 
-bool any_chooses_order(const PlanNode* n);
-
-bool collects_in_chosen_order(const Expr* e) {
-  return e != nullptr && ((e->kind == ExprKind::kCollectSubquery && any_chooses_order(e->plan)) ||
-                          std::ranges::any_of(e->children, collects_in_chosen_order));
-}
-
-bool any_chooses_order(const PlanNode* n) {
-  bool found = false;
-  for (; n != nullptr && !found; n = n->left) {
-    WorkMeter::steps(1);
-    found = chooses_order(*n) || any_chooses_order(n->right);
-    each_expression(*n, [&](const Expr* e) { found = found || collects_in_chosen_order(e); });
+  // A subquery, a UNION and an unwound list can pass on the order of other operators. `n` is part of the plan `top`.
+  bool may_come_from(const PlanNode& n, const PlanNode* top) const {
+    if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left)) return !picks_one_row(n.right) && any_in(n.right);
+    return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_in(top) : chooses_order(n);
   }
-  return found;
-}
 
-// A subquery, a UNION and an unwound list can pass on the order of other operators. `n` is part of the plan `top`.
-bool may_have_chosen_order(const PlanNode& n, const PlanNode* top) {
-  if (n.op == PlanOp::kApply && !has_at_most_one_row(n.left))
-    return !has_at_most_one_row(n.right) && any_chooses_order(n.right);
-  return n.op == PlanOp::kUnion || n.op == PlanOp::kUnwind ? any_chooses_order(top) : chooses_order(n);
-}
+  bool picks_one_row(const PlanNode* n) const { return is_for_unique_key && has_at_most_one_row(n); }
+
+  bool chooses_order(const PlanNode& n) const {
+    if (n.op == PlanOp::kSort || n.op == PlanOp::kTop) return !picks_one_row(&n);
+    return n.op == PlanOp::kProcedureCall || n.op == PlanOp::kUse;
+  }
+
+  bool any_in(const Expr* e) const {
+    return e != nullptr && ((e->kind == ExprKind::kCollectSubquery && any_in(e->plan)) ||
+                            std::ranges::any_of(e->children, [this](const Expr* child) { return any_in(child); }));
+  }
+
+  bool any_in(const PlanNode* n) const {
+    bool found = false;
+    for (; n != nullptr && !found; n = n->left) {
+      WorkMeter::steps(1);
+      found = chooses_order(*n) || any_in(n->right);
+      each_expression(*n, [&](const Expr* e) { found = found || any_in(e); });
+    }
+    return found;
+  }
+};
 
 bool lists_endless_paths(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
@@ -285,14 +290,14 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   const PageKey& key = choose_page_key(keys);
   SlotSet ties = slots_that_show(*g, builder_.following_clauses());
   // A sort lists all paths. So paths without an upper bound are searched after the sort if an earlier clause has the
-  // key. A selector that counts its paths leaves few enough to sort.
+  // key. A selector that counts its paths leaves a finite number, which is worth sorting for a unique key.
   int after_sort = INT_MAX;
   bool has_endless_paths = false, has_countless_paths = false;  // before the sort
   for (const GraphEdge& e : g->edges) {
     if (!is_long_path(e) || e.length.max) continue;
     if (e.clause > draft_.clause_of(key.order[0].slot)) {
       after_sort = std::min(after_sort, e.clause);
-    } else if (e.kind != EdgeKind::kSelected || selects_groups(*e.path)) {
+    } else if (!key.is_unique || e.kind != EdgeKind::kSelected || selects_groups(*e.path)) {
       has_endless_paths = true;
       has_countless_paths |= estimates_.may_have_countless_paths(*g, e);
     }
@@ -349,7 +354,7 @@ bool MatchBuilder::shares_page(const PlanNode* input, const PageKey& key, const 
       if (key.is_unique == earlier->second.is_unique) warn_of_rival(earlier->second, key);
       return false;
     }
-    if (may_have_chosen_order(*n, input)) {
+    if (ChosenOrders{key.is_unique}.may_come_from(*n, input)) {
       advise_order(key, "The page keeps the order of an earlier ORDER BY or procedure");
       return false;
     }
