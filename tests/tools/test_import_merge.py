@@ -247,11 +247,13 @@ def test_a_failure_after_the_former_links_are_deleted_prints_the_undo(step, onli
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.total, c.id") == [(5, 1)]
 
 
-@pytest.mark.parametrize("option", ["", "--continue-on-error"])
-def test_a_link_moves_under_a_maximum(step, online_server, option):
+@pytest.mark.parametrize(
+    ("option", "bound"), [("", "<="), ("--continue-on-error", "<="), ("--continue-on-error", ">=")]
+)
+def test_a_link_moves_under_a_bound(step, online_server, option, bound):
     command = f"--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id {option}"
     step(command, c="id\n1\n2\n", o="id,buyer\n1,1\n")
-    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT { (o)-[:BY]->() } <= 1")
+    online_server.write(f"CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT {{ (o)-[:BY]->() }} {bound} 1")
     assert "Deleted 1 relationship" in step(command, o="id,buyer\n1,2\n")
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id") == [(2, 2)]
 
@@ -268,6 +270,14 @@ def test_a_replaced_key_finds_no_node(step, online_server):
     assert "dangling" in step(command, 1, c="id,code\n1,Z\n", o="id,buyer\n2,A\n")
     step(command, o="id,buyer\n2,Z\n")
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.id, c.code ORDER BY o.id") == [(1, "Z"), (2, "Z")]
+
+
+def test_a_skipped_row_replaces_no_key(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.code --continue-on-error"
+    step(command, c="id,code,n\n1,A,0\n", o="id,buyer\n1,A\n")
+    online_server.write("CREATE CONSTRAINT FOR (c:C) REQUIRE c.n >= 0")
+    step(command, c="id,code,n\n1,Z,-1\n", o="id,buyer\n2,A\n3,Z\n")
+    assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.id, c.code ORDER BY o.id") == [(1, "A"), (2, "A")]
 
 
 def test_a_further_label_doubles_no_node(step, online_server):

@@ -50,6 +50,7 @@ void KeyLinker::start_over(graph::NodeId first_forgotten) {
   GRAFT_CHECK(first_forgotten < kSeveralNodes);
   for (auto& [name, index] : indexes_) {
     GRAFT_CHECK(index.unfinished_sources == 0);
+    if (auto before = std::exchange(index.ids_before_changes, {})) index.ids = std::move(*before);
     index.ids.forget_nodes([&](graph::NodeId node) { return node >= first_forgotten; });
     index.texts = index.had_texts;
   }
@@ -81,8 +82,10 @@ Status KeyLinker::add_nodes(const std::vector<SourceKey>& keys, ImportBatch* bat
   GRAFT_TRY(add_nodes_(batch));
   for (const auto& [index, key, row] : properties) {
     if (row->node == graph::kNoId) continue;
-    if (row->stored != graph::kNoId && (key.is_null() || index->ids.find(key) != row->node))
+    if (row->stored != graph::kNoId && (key.is_null() || index->ids.find(key) != row->node)) {
+      if (!index->ids_before_changes) index->ids_before_changes = index->ids;
       index->changed_keys[row->node] = key;
+    }
     if (key.is_null()) continue;
     const Status added = add_unique_key(index->nodes, key, row->node, &index->ids);
     if (!added.ok() && std::ranges::count(constrained_keys_, index->nodes) == 0) return added;

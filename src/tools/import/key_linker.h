@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <optional>
 
 #include "tools/import/sink.h"
 
@@ -24,6 +25,7 @@ class KeyLinker {
     bool had_texts = false;  // the same, when the index was created
     size_t unfinished_sources = 0;
     absl::flat_hash_map<graph::NodeId, graph::Value> changed_keys;  // of stored nodes; null if a row removes the key
+    std::optional<IdSpace> ids_before_changes;  // for start_over(), since a changing row may be skipped the next time
   };
 
   KeyLinker(AddNodes add_nodes, AddRelationships add_relationships)

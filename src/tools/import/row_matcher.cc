@@ -344,15 +344,27 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
   return {};
 }
 
-Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
-  std::set<int64_t> ids;  // two columns may have named one link
+Status RowMatcher::delete_former_links() {
+  for (const auto& [reference, key] : stated_keys_)
+    for (const auto& [owner, links] : key.former_links) waiting_links_.insert_range(links);
+  return delete_waiting_links();
+}
+
+Status RowMatcher::delete_former_links_of_noted_nodes() {
   for (auto& [reference, key] : stated_keys_) {
-    if (!only_noted)
-      for (const auto& [owner, links] : key.former_links) ids.insert_range(links);
+    std::set<int64_t> ids;
     for (const auto& [owner, values] : std::exchange(key.owners, {}))
       if (const auto links = key.former_links.find(owner); links != key.former_links.end())
         ids.insert_range(links->second);
+    Status deleted = delete_links(ids);
+    if (deleted.ok()) continue;
+    if (deleted.error().code != ErrorCode::kConstraintViolation) return deleted;
+    waiting_links_.merge(ids);
   }
+  return {};
+}
+
+Status RowMatcher::delete_links(const std::set<int64_t>& ids) {
   for (const auto part : ids | std::views::transform(&Value::integer) | std::views::chunk(kLinksPerStatement)) {
     const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
     // The journal has to know of the deletion, or a later error would say that nothing has changed.
@@ -360,7 +372,8 @@ Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
       return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters);
     }));
   }
-  return ids.size();
+  deleted_links_.insert(ids.begin(), ids.end());
+  return {};
 }
 
 Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {
