@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <tuple>
 
 #include "cypher/functions/registry.h"
 #include "cypher/plan/expression_traits.h"
@@ -63,8 +64,9 @@ class PageKeyFinder {
       consider(predicate, *predicate);
       for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
-    std::ranges::stable_sort(found_, {},
-                             [](const PageKey& key) { return std::pair(!key.is_unique, key.position.offset); });
+    std::ranges::stable_sort(found_, {}, [&](const PageKey& key) {
+      return std::tuple(indexes_of(key.order[0]).are_of_other_labels, !key.is_unique, key.position.offset);
+    });
     std::vector<PageKey> keys;
     for (PageKey& key : found_) {
       const auto covers = [&](const PageKey& earlier) { return has_part(earlier.order, key.order[0]); };
@@ -101,13 +103,14 @@ class PageKeyFinder {
     if (holders.size() > 1 || holder == key->slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
     if (!may_pass_on(*key, g_, following_)) return;
     PageKey found{.order = cursor_from(*key), .bound = bound, .holder = holder, .position = predicate.position};
+    const Indexes indexes = indexes_of(*key);
     const auto has_index = [&](const auto& is_wanted) {
-      return std::ranges::any_of(indexes_of(*key), [&](const graph::IndexDefinition* index) {
+      return std::ranges::any_of(indexes.list, [&](const graph::IndexDefinition* index) {
         return is_wanted(*index) && tells_apart(found.order, *index);
       });
     };
-    found.is_unique =
-        std::ranges::any_of(found.order, is_id) || has_index(std::mem_fn(&graph::IndexDefinition::unique));
+    found.is_unique = std::ranges::any_of(found.order, is_id) ||
+                      (!indexes.are_of_other_labels && has_index(std::mem_fn(&graph::IndexDefinition::unique)));
     // The alternatives of a keyset cursor imply only `>=` for its first key.
     const bool excludes_bound =
         predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
@@ -134,15 +137,21 @@ class PageKeyFinder {
     return is_node(holder) && !is_tied;
   }
 
+  struct Indexes {
+    std::vector<const graph::IndexDefinition*> list;
+    bool are_of_other_labels = false;  // than those in the text, so they may have nothing to do with the entity
+  };
+
   // For the end of a relationship, or a variable that a WITH passes on, the text often omits the label that has the
   // index. Only statistics could tell that label, so the indexes of all labels count, as they do for a computed label.
-  std::vector<const graph::IndexDefinition*> indexes_of(const OrderKey& key) const {
+  Indexes indexes_of(const OrderKey& key) const {
     using enum graph::EntityKind;
+    if (is_id(key)) return {};
     const Slot entity = key.slot;
     const auto edge = std::ranges::find(g_.edges, entity, &GraphEdge::slot);
     if (edge != g_.edges.end()) {
       if (edge->kind != EdgeKind::kSimple) return {};
-      return graph::indexes_on(draft_.catalog(), kRelationship, edge->types);
+      return {graph::indexes_on(draft_.catalog(), kRelationship, edge->types)};
     }
     std::vector<std::string> labels;
     bool has_computed_label = false;
@@ -158,11 +167,11 @@ class PageKeyFinder {
     const graph::EntityKind entities = kind == SlotKind::kNode ? kNode : kRelationship;
     const std::vector<const graph::IndexDefinition*> own = graph::indexes_on(draft_.catalog(), entities, labels);
     const bool has_key = std::ranges::any_of(own, [&](const auto* index) { return holds(*index, key); });
-    if (!has_computed_label && (has_key || (is_node(entity) && !is_end(entity)))) return own;
-    std::vector<const graph::IndexDefinition*> all;
+    if (!has_computed_label && (has_key || (is_node(entity) && !is_end(entity)))) return {own};
+    Indexes all{.are_of_other_labels = !has_key && !has_computed_label && !labels.empty()};
     WorkMeter::steps(draft_.catalog().indexes().size());
     for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
-      if (index.entity == entities) all.push_back(&index);
+      if (index.entity == entities) all.list.push_back(&index);
     }
     return all;
   }
@@ -172,7 +181,7 @@ class PageKeyFinder {
   }
 
   bool is_indexed(const OrderKey& key) const {
-    return std::ranges::any_of(indexes_of(key), [&](const graph::IndexDefinition* index) {
+    return std::ranges::any_of(indexes_of(key).list, [&](const graph::IndexDefinition* index) {
       return index->state == graph::IndexState::kOnline && holds(*index, key);
     });
   }
