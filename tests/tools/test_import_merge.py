@@ -247,15 +247,17 @@ def test_a_failure_after_the_former_links_are_deleted_prints_the_undo(step, onli
     assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.total, c.id") == [(5, 1)]
 
 
-@pytest.mark.parametrize(
-    ("option", "bound"), [("", "<="), ("--continue-on-error", "<="), ("--continue-on-error", ">=")]
-)
-def test_a_link_moves_under_a_bound(step, online_server, option, bound):
+@pytest.mark.parametrize("option", ["", "--continue-on-error"])
+def test_a_link_moves_under_a_maximum_but_not_under_a_minimum(step, online_server, option):
     command = f"--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id {option}"
+    links = "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id"
     step(command, c="id\n1\n2\n", o="id,buyer\n1,1\n")
-    online_server.write(f"CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT {{ (o)-[:BY]->() }} {bound} 1")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT { (o)-[:BY]->() } <= 1")
     assert "Deleted 1 relationship" in step(command, o="id,buyer\n1,2\n")
-    assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id") == [(2, 2)]
+    assert rows(online_server, links) == [(2, 2)]
+    online_server.write("CREATE CONSTRAINT bought FOR (o:O) REQUIRE COUNT { (o)-[:BY]->() } >= 1")
+    assert "bought" in step(command, 1, o="id,buyer\n1,1\n")
+    assert rows(online_server, links) == [(2, 2)]
 
 
 def test_a_key_that_no_stored_node_has_doubles_no_node(step, online_server):

@@ -110,18 +110,17 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   GRAFT_TRY(check_losses(plan));
   check_ = nullptr;
   if (matcher_) GRAFT_TRY(matcher_->find_former_links());
+  if (matcher_ && catalog.ok()) GRAFT_TRY(matcher_->check_no_minimum_on_former_links(**catalog));
   if (matcher_) matcher_->start_over();
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);
   GRAFT_TRY(create_schema(plan.schema));
-  if (!matcher_) return pass();
   // A repeated command could no longer tell the former links, so they go before the foreign keys change. But if rows
   // may be skipped, only the stored batch shows which keys have changed.
-  if (!options_.continue_on_error) GRAFT_TRY(matcher_->delete_former_links());
-  GRAFT_TRY(pass());
-  GRAFT_TRY(matcher_->delete_waiting_links());
-  counts_.replaced = matcher_->deleted_links();
-  return {};
+  if (matcher_ && !options_.continue_on_error) {
+    GRAFT_TRY_ASSIGN(counts_.replaced, matcher_->delete_former_links(false));
+  }
+  return pass();
 }
 
 // Names all losses that no option has accepted at once, so that one more command is enough.
@@ -317,8 +316,10 @@ Status Importer::add(const ImportSource& source, const std::string& path, Import
   (source.nodes() ? counts_.nodes : counts_.relationships) += all - batch.bad.size();
   if (source.nodes() && matcher_) matcher_->note_foreign_keys(source, batch);
   // The former links go before the new ones come, which a maximum would otherwise refuse.
-  if (source.nodes() && matcher_ && !check_ && options_.continue_on_error)
-    GRAFT_TRY(matcher_->delete_former_links_of_noted_nodes());
+  if (source.nodes() && matcher_ && !check_ && options_.continue_on_error) {
+    GRAFT_TRY_ASSIGN(const uint64_t deleted, matcher_->delete_former_links(true));
+    counts_.replaced += deleted;
+  }
   if (source.nodes()) GRAFT_TRY(linker_->link_nodes(source, batch));
   return report_bad_rows(source, path, batch);
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/checksum.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/value/cypher_text.h"
 #include "tables/answer_parts.h"
 #include "tables/bad_input.h"
@@ -344,27 +345,29 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
   return {};
 }
 
-Status RowMatcher::delete_former_links() {
-  for (const auto& [reference, key] : stated_keys_)
-    for (const auto& [owner, links] : key.former_links) waiting_links_.insert_range(links);
-  return delete_waiting_links();
-}
-
-Status RowMatcher::delete_former_links_of_noted_nodes() {
-  for (auto& [reference, key] : stated_keys_) {
-    std::set<int64_t> ids;
-    for (const auto& [owner, values] : std::exchange(key.owners, {}))
-      if (const auto links = key.former_links.find(owner); links != key.former_links.end())
-        ids.insert_range(links->second);
-    Status deleted = delete_links(ids);
-    if (deleted.ok()) continue;
-    if (deleted.error().code != ErrorCode::kConstraintViolation) return deleted;
-    waiting_links_.merge(ids);
+Status RowMatcher::check_no_minimum_on_former_links(const graph::CatalogData& catalog) const {
+  for (const auto& [reference, key] : stated_keys_) {
+    const std::optional<graph::TypeId> type = catalog.type(reference->type);
+    if (key.former_links.empty() || !type) continue;
+    for (const graph::ConstraintDefinition& rule : catalog.constraints())
+      if (graph::is_minimum(rule) && std::ranges::contains(rule.shape.tokens, *type))
+        return bad_input(
+            "{} has changed, but the importer deletes a former link before it creates the new one, which the "
+            "constraint {} may refuse halfway. Drop that constraint for the import. Nothing was imported.",
+            reference->title, rule.name);
   }
   return {};
 }
 
-Status RowMatcher::delete_links(const std::set<int64_t>& ids) {
+Result<uint64_t> RowMatcher::delete_former_links(bool only_noted) {
+  std::set<int64_t> ids;  // two columns may have named one link
+  for (auto& [reference, key] : stated_keys_) {
+    if (!only_noted)
+      for (const auto& [owner, links] : key.former_links) ids.insert_range(links);
+    for (const auto& [owner, values] : std::exchange(key.owners, {}))
+      if (const auto links = key.former_links.find(owner); links != key.former_links.end())
+        ids.insert_range(links->second);
+  }
   for (const auto part : ids | std::views::transform(&Value::integer) | std::views::chunk(kLinksPerStatement)) {
     const graph::Map parameters{{"ids", Value::list(std::ranges::to<graph::List>(part))}};
     // The journal has to know of the deletion, or a later error would say that nothing has changed.
@@ -372,8 +375,7 @@ Status RowMatcher::delete_links(const std::set<int64_t>& ids) {
       return database_.run("UNWIND $ids AS id MATCH ()-[r]->() WHERE id(r) = id DELETE r", parameters);
     }));
   }
-  deleted_links_.insert(ids.begin(), ids.end());
-  return {};
+  return ids.size();
 }
 
 Status RowMatcher::drop_unchanged(EntityKind entity, ImportBatch* batch) {

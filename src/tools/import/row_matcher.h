@@ -3,9 +3,6 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
-#include <set>
-#include <utility>
-
 #include "tables/row_parser.h"
 #include "tools/client/client.h"
 #include "tools/import/import_journal.h"
@@ -38,12 +35,11 @@ class RowMatcher {
   // has no properties, leads to the parent that the stored foreign key names, and is stated by no row. A dangling
   // key states the link that it names, since the files may leave out a stored parent.
   Status find_former_links();
-  Status delete_former_links();
-  // The same for the nodes that have been noted again since the last call. Links that a minimum still needs wait until
-  // their successors are stored, and then go with delete_waiting_links().
-  Status delete_former_links_of_noted_nodes();
-  Status delete_waiting_links() { return delete_links(std::exchange(waiting_links_, {})); }
-  uint64_t deleted_links() const { return deleted_links_.size(); }
+  // Fails if a minimum counts relationships of a former link's type.
+  Status check_no_minimum_on_former_links(const graph::CatalogData& catalog) const;
+  // Deletes the former links, and returns their number. With `only_noted`, those of the nodes that have been noted
+  // again since the last call.
+  Result<uint64_t> delete_former_links(bool only_noted);
   void start_over() { ++pass_; }  // the rows will come again
 
  private:
@@ -71,7 +67,6 @@ class RowMatcher {
   };
 
   Status find_former_links(const SourceReference& reference, StatedKey* key);
-  Status delete_links(const std::set<int64_t>& ids);
   Status check_key_is_stored(const ImportSource& source, const std::string& property);
   Status check_other_labels(const Identity& identity, ImportBatch* batch);
   Status check_table(const ImportSource& table, const std::vector<ImportSource>& all,
@@ -83,8 +78,6 @@ class RowMatcher {
   Client& database_;
   std::map<Identity, Entries> entries_;
   std::map<const SourceReference*, StatedKey> stated_keys_;
-  std::set<int64_t> waiting_links_;
-  absl::flat_hash_set<int64_t> deleted_links_;  // a set, because two columns may have named one link
   uint32_t pass_ = 1;
 };
 
