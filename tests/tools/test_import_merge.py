@@ -260,6 +260,18 @@ def test_a_link_moves_under_a_maximum_but_not_under_a_minimum(step, online_serve
     assert rows(online_server, links) == [(2, 2)]
 
 
+def test_a_user_who_cannot_see_a_minimum_changes_no_key_under_it(step, online_server):
+    command = "--merge --nodes C=c.csv --nodes O=o.csv --link BY:O.buyer=C.id"
+    step(command, c="id\n1\n2\n", o="id,buyer\n1,1\n")
+    online_server.write("CREATE CONSTRAINT FOR (o:O) REQUIRE COUNT { (o)-[:BY]->() } >= 1")
+    online_server.write("CREATE USER loader SET PASSWORD 'a-long-secret' CHANGE NOT REQUIRED")
+    online_server.write("GRANT ROLE publisher TO loader")
+    for option in "--continue-on-error", "":
+        output = step(f"{command} {option} --user loader --password a-long-secret", 1, o="id,buyer\n1,2\n")
+        assert "constraint" in output
+        assert rows(online_server, "MATCH (o)-[:BY]->(c) RETURN o.buyer, c.id") == [(1, 1)]
+
+
 def test_a_key_that_no_stored_node_has_doubles_no_node(step, online_server):
     step("--merge --nodes P=p.csv", p="id\n1\n")
     assert "none of them has that property" in step("--merge --nodes P=p.csv", 1, p="ID\n1\n")

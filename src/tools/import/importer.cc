@@ -111,6 +111,10 @@ Status Importer::check_and_store(const ImportPlan& plan, const std::function<Sta
   check_ = nullptr;
   if (matcher_) GRAFT_TRY(matcher_->find_former_links());
   if (matcher_ && catalog.ok()) GRAFT_TRY(matcher_->check_no_minimum_on_former_links(**catalog));
+  if (matcher_ && !catalog.ok() && options_.continue_on_error && matcher_->has_former_links())
+    return bad_input(
+        "foreign keys have changed, and this user cannot see whether a constraint needs their former links. Leave out "
+        "--continue-on-error, or import as an administrator. Nothing was imported.");
   if (matcher_) matcher_->start_over();
   counts_ = {};
   linker_->start_over(RowCheck::kFirstProvisionalNode);

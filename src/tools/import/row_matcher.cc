@@ -345,6 +345,10 @@ Status RowMatcher::find_former_links(const SourceReference& reference, StatedKey
   return {};
 }
 
+bool RowMatcher::has_former_links() const {
+  return std::ranges::any_of(stated_keys_, [](const auto& entry) { return !entry.second.former_links.empty(); });
+}
+
 Status RowMatcher::check_no_minimum_on_former_links(const graph::CatalogData& catalog) const {
   for (const auto& [reference, key] : stated_keys_) {
     const std::optional<graph::TypeId> type = catalog.type(reference->type);

@@ -35,6 +35,7 @@ class RowMatcher {
   // has no properties, leads to the parent that the stored foreign key names, and is stated by no row. A dangling
   // key states the link that it names, since the files may leave out a stored parent.
   Status find_former_links();
+  bool has_former_links() const;
   // Fails if a minimum counts relationships of a former link's type.
   Status check_no_minimum_on_former_links(const graph::CatalogData& catalog) const;
   // Deletes the former links, and returns their number. With `only_noted`, those of the nodes that have been noted
