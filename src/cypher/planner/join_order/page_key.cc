@@ -64,9 +64,8 @@ class PageKeyFinder {
       consider(predicate, *predicate);
       for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
-    const bool has_borrowed_key = std::ranges::any_of(found_, &PageKey::is_borrowed);
-    std::ranges::stable_sort(found_, {}, [&](const PageKey& key) {
-      return std::tuple(has_borrowed_key && !key.excludes_bound, key.is_borrowed, !key.is_unique, key.position.offset);
+    std::ranges::stable_sort(found_, {}, [](const PageKey& key) {
+      return std::tuple(key.is_borrowed, !key.is_unique, key.position.offset);
     });
     std::vector<PageKey> keys;
     for (PageKey& key : found_) {
@@ -114,9 +113,9 @@ class PageKeyFinder {
     found.is_unique = std::ranges::any_of(found.order, is_id) ||
                       (!found.is_borrowed && has_index(std::mem_fn(&graph::IndexDefinition::unique)));
     // The alternatives of a keyset cursor imply only `>=` for its first key.
-    found.excludes_bound =
+    const bool excludes_bound =
         predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
-    found.skips_ties = found.excludes_bound && !found.is_unique &&
+    found.skips_ties = excludes_bound && !found.is_unique &&
                        !has_index([&](const graph::IndexDefinition& index) { return estimates_.is_key(index); });
     found_.push_back(std::move(found));
   }

@@ -18,14 +18,12 @@ struct PageKey {
   Slot holder = kNoSlot;  // the node of the pattern that the bound reads, and that has to be found first
   Position position;      // of the condition
   bool is_unique = false;
-  bool is_borrowed = false;     // only labels that the text does not give the entity have an index on it
-  bool excludes_bound = false;  // `>`, or a keyset cursor
-  bool skips_ties = false;      // the bound is `>`, and the index has ties. Only a warning depends on this
+  bool is_borrowed = false;  // only labels that the text does not give the entity have an index on it
+  bool skips_ties = false;   // the bound is `>`, and the index has ties. Only a warning depends on this
 };
 
 // The keys of the pattern that a loop could page through: the unique ones first, and otherwise as they are written.
-// The schema cannot tell whether a borrowed key is indexed at all. Beside one, the keys that exclude their bounds come
-// first, as a loop's key mostly does. `bound` has the slots that are set before the pattern.
+// Borrowed keys come last. `bound` has the slots that are set before the pattern.
 std::vector<PageKey> page_keys_of(const QueryGraph& g, const SlotSet& bound, std::span<Clause* const> following,
                                   const CardinalityEstimator& estimates, PlanDraft* draft);
 
