@@ -110,6 +110,7 @@ class PageKeyFinder {
       });
     };
     found.is_borrowed = indexes.are_of_other_labels;
+    found.may_be_unindexed = indexes.are_all;
     found.is_unique = std::ranges::any_of(found.order, is_id) ||
                       (!found.is_borrowed && has_index(std::mem_fn(&graph::IndexDefinition::unique)));
     // The alternatives of a keyset cursor imply only `>=` for its first key.
@@ -140,6 +141,7 @@ class PageKeyFinder {
 
   struct Indexes {
     std::vector<const graph::IndexDefinition*> list;
+    bool are_all = false;
     bool are_of_other_labels = false;  // than those in the text, so they may have nothing to do with the entity
   };
 
@@ -169,7 +171,7 @@ class PageKeyFinder {
     const std::vector<const graph::IndexDefinition*> own = graph::indexes_on(draft_.catalog(), entities, labels);
     const bool has_key = std::ranges::any_of(own, [&](const auto* index) { return holds(*index, key); });
     if (!has_computed_label && (has_key || (is_node(entity) && !is_end(entity)))) return {own};
-    Indexes all{.are_of_other_labels = !has_key && !has_computed_label && !labels.empty()};
+    Indexes all{.are_all = true, .are_of_other_labels = !has_key && !has_computed_label && !labels.empty()};
     WorkMeter::steps(draft_.catalog().indexes().size());
     for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
       if (index.entity == entities) all.list.push_back(&index);

@@ -18,8 +18,9 @@ struct PageKey {
   Slot holder = kNoSlot;  // the node of the pattern that the bound reads, and that has to be found first
   Position position;      // of the condition
   bool is_unique = false;
-  bool is_borrowed = false;  // only labels that the text does not give the entity have an index on it
-  bool skips_ties = false;   // the bound is `>`, and the index has ties. Only a warning depends on this
+  bool is_borrowed = false;       // only labels that the text does not give the entity have an index on it
+  bool may_be_unindexed = false;  // the indexes of all labels have counted. Only a warning depends on this
+  bool skips_ties = false;        // the bound is `>`, and the index has ties. Only a warning depends on this
 };
 
 // The keys of the pattern that a loop could page through: the unique ones first, and otherwise as they are written.
