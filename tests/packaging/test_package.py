@@ -57,7 +57,8 @@ def test_install_start_upgrade_remove_purge(machine):
     for program in PROGRAMS:
         machine.exec(f"{program} --help")
         sections = run("readelf", "-S", machine.path(f"/usr/bin/{program}")).stdout
-        assert ".symtab" in sections and ".debug_info" not in sections  # crash reports need the names of functions
+        assert ".debug_info" not in sections
+        assert (".symtab" in sections) == (program == "lgraph_server")  # its crash reports need the names of functions
     assert machine.ask("stat -c '%U:%G %a' /etc/graft/lgraph.json") == "root:graft 640"
     assert machine.ask("dpkg --verify graft; systemd-analyze verify graft.service; ls /var/lib/lgraph") == ""
 
