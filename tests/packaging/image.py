@@ -7,6 +7,12 @@ from harness import ROOT
 
 ONLINE = {name: name for name in ("/etc/resolv.conf", "/etc/hosts")}  # mounts that let apt find its mirror
 PROGRAMS = ["lgraph_server", "lgraph_cli", "lgraph_backup", "lgraph_import", "lgraph_export"]
+# debian:bookworm-slim has dpkg leave out these files, also of the packages that are installed later.
+SLIM = """path-exclude /usr/share/doc/*
+path-exclude /usr/share/locale/*
+path-exclude /usr/share/man/*
+path-include /usr/share/doc/*/copyright
+"""
 
 
 def instructions(stage):
@@ -19,6 +25,7 @@ class Image:
         run("sh", "-c", build[-1][1].replace("/stage", f"{folder}/stage"), cwd=ROOT)
         self.layers, self.env, self.settings = [folder / "layer", debian], {}, {}
         with Container([debian], changes=folder / "layer", mounts=ONLINE) as container:
+            container.path("/etc/dpkg/dpkg.cfg.d/slim").write_text(SLIM)
             for name, text in final:
                 if name == "RUN":
                     container.exec(text)
