@@ -241,8 +241,9 @@ Notification page_warning(const PageKey& key, std::string description) {
 const PageKey& MatchBuilder::choose_page_key(const std::vector<PageKey>& keys) {
   if (keys[0].skips_ties) warn_of_ties(keys[0]);
   if (keys.size() == 1) return keys[0];
-  if (keys[1].is_unique == keys[0].is_unique || keys[0].may_be_unindexed) warn_of_rival(keys[0], keys[1]);
-  else if (keys.back().is_borrowed) warn_of_rival(keys[0], keys.back());  // it may be as unique as the first
+  const bool may_be_unindexed = keys[0].indexed_under != IndexedUnder::kWrittenLabels;
+  if (keys[1].is_unique == keys[0].is_unique || may_be_unindexed) warn_of_rival(keys[0], keys[1]);
+  else if (keys.back().is_borrowed()) warn_of_rival(keys[0], keys.back());  // it may be as unique as the first
   return keys[0];
 }
 

@@ -65,7 +65,7 @@ class PageKeyFinder {
       for (const Expr* implied : implied_conditions(predicate, draft_.arena())) consider(implied, *predicate);
     }
     std::ranges::stable_sort(found_, {}, [](const PageKey& key) {
-      return std::tuple(key.is_borrowed, !key.is_unique, key.position.offset);
+      return std::tuple(key.is_borrowed(), !key.is_unique, key.position.offset);
     });
     std::vector<PageKey> keys;
     for (PageKey& key : found_) {
@@ -96,23 +96,23 @@ class PageKeyFinder {
     if (!less && !is_one_of(condition, {ExprKind::kGreater, ExprKind::kGreaterEqual})) return;
     const size_t greater = less == negated ? 0 : 1;
     const std::optional<OrderKey> key = page_key_read_by(*condition->children[greater]);
-    if (!key || !g_.introduced.contains(key->slot) || !(is_id(*key) || is_indexed(*key))) return;
+    if (!key || !g_.introduced.contains(key->slot)) return;
+    const Indexes indexes = indexes_of(*key);
+    if (!is_id(*key) && !is_indexed(*key, indexes)) return;
     const Expr* bound = condition->children[1 - greater];
     const SlotSet holders = slots_of(bound, g_.introduced);
     const Slot holder = holders.empty() ? kNoSlot : *holders.begin();
     if (holders.size() > 1 || holder == key->slot || (holder != kNoSlot && !can_be_found_first(holder))) return;
     if (!may_pass_on(*key, g_, following_)) return;
     PageKey found{.order = cursor_from(*key), .bound = bound, .holder = holder, .position = predicate.position};
-    const Indexes indexes = indexes_of(*key);
     const auto has_index = [&](const auto& is_wanted) {
       return std::ranges::any_of(indexes.list, [&](const graph::IndexDefinition* index) {
         return is_wanted(*index) && tells_apart(found.order, *index);
       });
     };
-    found.is_borrowed = indexes.are_of_other_labels;
-    found.may_be_unindexed = indexes.are_all;
+    found.indexed_under = indexes.labels;
     found.is_unique = std::ranges::any_of(found.order, is_id) ||
-                      (!found.is_borrowed && has_index(std::mem_fn(&graph::IndexDefinition::unique)));
+                      (!found.is_borrowed() && has_index(std::mem_fn(&graph::IndexDefinition::unique)));
     // The alternatives of a keyset cursor imply only `>=` for its first key.
     const bool excludes_bound =
         predicate.kind == ExprKind::kOr || is_one_of(condition, {ExprKind::kLess, ExprKind::kGreater}) != negated;
@@ -141,8 +141,7 @@ class PageKeyFinder {
 
   struct Indexes {
     std::vector<const graph::IndexDefinition*> list;
-    bool are_all = false;
-    bool are_of_other_labels = false;  // than those in the text, so they may have nothing to do with the entity
+    IndexedUnder labels = IndexedUnder::kWrittenLabels;
   };
 
   // For the end of a relationship, or a variable that a WITH passes on, the text often omits the label that has the
@@ -171,7 +170,7 @@ class PageKeyFinder {
     const std::vector<const graph::IndexDefinition*> own = graph::indexes_on(draft_.catalog(), entities, labels);
     const bool has_key = std::ranges::any_of(own, [&](const auto* index) { return holds(*index, key); });
     if (!has_computed_label && (has_key || (is_node(entity) && !is_end(entity)))) return {own};
-    Indexes all{.are_all = true, .are_of_other_labels = !has_key && !has_computed_label && !labels.empty()};
+    Indexes all{.labels = has_computed_label || labels.empty() ? IndexedUnder::kAnyLabel : IndexedUnder::kOtherLabel};
     WorkMeter::steps(draft_.catalog().indexes().size());
     for (const graph::IndexDefinition& index : draft_.catalog().indexes()) {
       if (index.entity == entities) all.list.push_back(&index);
@@ -183,8 +182,8 @@ class PageKeyFinder {
     return [entity](const Expr* value) { return slots_of(value, {entity}).empty(); };
   }
 
-  bool is_indexed(const OrderKey& key) const {
-    return std::ranges::any_of(indexes_of(key).list, [&](const graph::IndexDefinition* index) {
+  bool is_indexed(const OrderKey& key, const Indexes& indexes) const {
+    return std::ranges::any_of(indexes.list, [&](const graph::IndexDefinition* index) {
       return index->state == graph::IndexState::kOnline && holds(*index, key);
     });
   }

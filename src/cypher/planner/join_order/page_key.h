@@ -12,15 +12,23 @@
 
 namespace graft::cypher {
 
+// The labels whose indexes made a property a page key. Except for the first, they may be unrelated to the entity.
+enum class IndexedUnder {
+  kWrittenLabels,
+  kAnyLabel,    // the text gives the entity no label, or a computed one
+  kOtherLabel,  // the entity's labels in the text have no such index
+};
+
 struct PageKey {
   std::vector<OrderKey> order;  // an id, a property, or the parts of a keyset cursor
   const Expr* bound = nullptr;
   Slot holder = kNoSlot;  // the node of the pattern that the bound reads, and that has to be found first
   Position position;      // of the condition
   bool is_unique = false;
-  bool is_borrowed = false;       // only labels that the text does not give the entity have an index on it
-  bool may_be_unindexed = false;  // the indexes of all labels have counted. Only a warning depends on this
-  bool skips_ties = false;        // the bound is `>`, and the index has ties. Only a warning depends on this
+  IndexedUnder indexed_under = IndexedUnder::kWrittenLabels;
+  bool skips_ties = false;  // the bound is `>`, and the index has ties. Only a warning depends on this
+
+  bool is_borrowed() const { return indexed_under == IndexedUnder::kOtherLabel; }
 };
 
 // The keys of the pattern that a loop could page through: the unique ones first, and otherwise as they are written.
