@@ -123,11 +123,14 @@ class RandomPages {
       const auto branch = [&](const char* test) {
         return "MATCH " + step + " WHERE u.id % 2 " + test + " AND " + bound + " RETURN p, w, u";
       };
-      const std::string rows =
+      std::string rows =
           pick({"MATCH (u:Member) CALL (u) { MATCH " + step + " RETURN p, w }",
                 "MATCH (u:Member) OPTIONAL MATCH (u)-[w:WROTE]->(q:Note) WITH u, w, q AS p",
                 "MATCH " + step + " WITH collect(p) AS notes UNWIND notes AS p MATCH (u)-[w:WROTE]->(p)",
                 "CALL () { MATCH " + step + " WHERE p.late RETURN p, w, u UNION MATCH " + step + " RETURN p, w, u }"});
+      // An ORDER BY that picks one row leaves no order to keep. That is promised only for a unique key.
+      if (key != "p.seq" && one_in(2))
+        rows += " CALL (u) { MATCH (u)-[:KNOWS]->(peer) RETURN peer ORDER BY peer.age LIMIT 1 }";
       const std::string of_column = absl::StrReplaceAll(bound, {{key, "k"}});
       const std::string of_start = absl::StrReplaceAll(bound, {{"$last", "s.at + $last"}});
       text = one_in(2) ? rows + pick({" WITH * WHERE " + bound, " MATCH (p)<-[:WROTE]-(:Member) WHERE " + bound,
@@ -135,6 +138,10 @@ class RandomPages {
                                       " WITH DISTINCT p, w, u, " + key + " AS k WHERE " + of_column})
                        : pick({"", "UNWIND [1, 1] AS twice WITH DISTINCT twice "}) + "CALL () { " + branch("= 0") +
                              pick({" UNION ", " UNION ALL "}) + branch("= 1") + " }";
+    }
+    if (!absl::StrContains(text, " USING ") && one_in(5)) {  // a hint needs the plain label
+      absl::StrReplaceAll({{"(p:Note", pick({"(p:Note|Draft", "(p:$('Note')"})}, {"[w:WROTE", "[w:WROTE|EDITED"}},
+                          &text);
     }
     const std::string identity = has_friends ? "1000 * id(p) + f.id AS row" : "id(p) AS row";
     const std::string column = "toInteger(" + key + ") AS seq, ";
