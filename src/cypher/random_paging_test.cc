@@ -47,6 +47,8 @@ std::vector<std::string> graph_for_pages() {
           "MATCH (n:Note) SET n.place = [n.seq, {day: n.day}], n.no = n.seq * 7 % 1200",
           "MATCH (n:Note {state: 1}) SET n.crowd = toFloat(n.crowd)",
           "MATCH (u:Member) WHERE u.age % 7 = 0 SET u:Admin",
+          "MATCH (n:Note) WHERE n.day < 2 SET n:Draft WITH n WHERE n.day = 0 REMOVE n:Note",
+          "MATCH (u)-[w:WROTE]->(n) WHERE w.seq % 20 = 0 CREATE (u)-[:EDITED {seq: w.seq}]->(n) DELETE w",
           "CALL db.awaitIndexes()"};
 }
 
@@ -96,7 +98,8 @@ class RandomPages {
     };
     const auto first = static_cast<size_t>(std::ranges::find_if(parts, has_key) - parts.begin());
     const size_t bounded = first + random_() % (parts.size() - first);
-    std::string text = head;
+    // An ORDER BY that picks one row leaves no order to keep. That is promised only for a unique key.
+    std::string text = (key == "p.no" && one_in(2) ? "MATCH (r:Town) WITH r ORDER BY r.id LIMIT 1 " : "") + head;
     for (size_t i = 0; i < parts.size(); ++i) {
       text += (i == 0                          ? "MATCH "
                : i == bounded + 1 || one_in(2) ? pick({" MATCH ", " WITH * MATCH "})
@@ -128,9 +131,7 @@ class RandomPages {
                 "MATCH (u:Member) OPTIONAL MATCH (u)-[w:WROTE]->(q:Note) WITH u, w, q AS p",
                 "MATCH " + step + " WITH collect(p) AS notes UNWIND notes AS p MATCH (u)-[w:WROTE]->(p)",
                 "CALL () { MATCH " + step + " WHERE p.late RETURN p, w, u UNION MATCH " + step + " RETURN p, w, u }"});
-      // An ORDER BY that picks one row leaves no order to keep. That is promised only for a unique key.
-      if (key != "p.seq" && one_in(2))
-        rows += " CALL (u) { MATCH (u)-[:KNOWS]->(peer) RETURN peer ORDER BY peer.age LIMIT 1 }";
+      if (key == "p.no") rows += " CALL (u) { MATCH (u)-[:KNOWS]->(peer) RETURN peer ORDER BY peer.age LIMIT 1 }";
       const std::string of_column = absl::StrReplaceAll(bound, {{key, "k"}});
       const std::string of_start = absl::StrReplaceAll(bound, {{"$last", "s.at + $last"}});
       text = one_in(2) ? rows + pick({" WITH * WHERE " + bound, " MATCH (p)<-[:WROTE]-(:Member) WHERE " + bound,
@@ -290,7 +291,7 @@ TEST_F(RandomPaging, WithoutABoundSkipAndLimitKeepTheSequence) {
                                  "MATCH (t:Town)<-[:IN]-(u)-[:WROTE]->(p:Note) RETURN DISTINCT p.dozen, 0",
                                  "MATCH (p:Note)<-[:WROTE]-(u) WHERE p.seq <= 900 RETURN p.seq, u.id"}) {
     const std::vector<Row> all = rows_after(databases_[0], text + " SKIP 0 LIMIT 100000", {});
-    for (const auto [skip, limit] : {std::pair(0, 1), std::pair(3, 7), std::pair(20, 50)}) {
+    for (const auto& [skip, limit] : {std::pair(0, 1), std::pair(3, 7), std::pair(20, 50)}) {
       const std::string page = text + " SKIP " + std::to_string(skip) + " LIMIT " + std::to_string(limit);
       ASSERT_GE(std::ssize(all), skip + limit) << page;
       EXPECT_EQ(rows_after(databases_[0], page, {}), std::vector(all.begin() + skip, all.begin() + skip + limit))

@@ -15,7 +15,7 @@ namespace graft::cypher {
 // The labels whose indexes made a property a page key. Except for the first, they may be unrelated to the entity.
 enum class IndexedUnder {
   kWrittenLabels,
-  kAnyLabel,    // the text gives the entity no label, or a computed one
+  kAnyLabel,    // the pattern gives the entity no plain label, or a computed one
   kOtherLabel,  // the entity's labels in the text have no such index
 };
 
