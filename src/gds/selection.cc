@@ -62,7 +62,8 @@ std::vector<bool> Selection::with_label(const std::string& name) const {
     if (!label) refuse(fmt::format("Could not find the node label `{}`.", name));
     return algorithms::tabulate<bool>(nodes(), [&, id = *label](size_t v) { return source_->has_label(ids()[v], id); });
   }
-  for (const ProjectedLabel* label : projection_->labels_named({name})) {
+  const std::vector<const ProjectedLabel*> labels = projection_->labels_named({name});
+  for (const ProjectedLabel* label : labels) {
     WorkMeter::steps(nodes());
     for (Node v = 0; v < nodes(); ++v) has[v] = has[v] || (*label->has)[in_projection(v)];
   }

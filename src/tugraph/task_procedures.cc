@@ -29,7 +29,8 @@ std::unique_ptr<ProcedureRows> list_tasks(const ProcedureCall& call) {
 
 std::unique_ptr<ProcedureRows> terminate_task(const ProcedureCall& call) {
   const std::string id(call.arguments[0].as_string());
-  for (graph::Map& entries : server_of(call).terminate({id}, call.caller)) {
+  std::vector<graph::Map> answers = server_of(call).terminate({id}, call.caller);
+  for (graph::Map& entries : answers) {
     const Value answer = Value::map(std::move(entries));
     if (answer.find("username")->is_null())
       throw_error(ErrorCode::kProcedureCallFailed,

@@ -48,7 +48,8 @@ struct Renaming {
     const std::string source = fmt::format(
         "{} WHERE {} RETURN e", chosen.list_size() > 0 ? "UNWIND $0 AS e WITH DISTINCT e" : all, filled(condition));
     if (call.query.view().restriction() != nullptr) {
-      for (const Row& row : rows_of(call.query, source, {chosen})) require_nothing_lost(call, row[0]);
+      const Row arguments = {chosen};
+      for (const Row& row : rows_of(call.query, source, arguments)) require_nothing_lost(call, row[0]);
     }
     const int64_t batch_size = ApocConfig(value_at(call.arguments, 3)).integer("batchSize", 100'000);
     Row row = iterate(call, source, filled(action), batch_size, chosen);

@@ -34,8 +34,8 @@ ProcedureFunction searching(const char* ending) {
         const std::string statement =
             fmt::format("MATCH (n:{}) WHERE n.{} {} $0 RETURN [n, $1, $2]", graph::quoted_name(label),
                         graph::quoted_name(string_argument(key)), comparison);
-        for (const Row& row : rows_of(call.query, statement, {call.arguments[2], Value::string(label), key}))
-          push(call.query, row[0], &hits);
+        const Row arguments = {call.arguments[2], Value::string(label), key};
+        for (const Row& row : rows_of(call.query, statement, arguments)) push(call.query, row[0], &hits);
       }
     }
     return make_rows(
