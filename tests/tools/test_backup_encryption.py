@@ -129,9 +129,11 @@ def test_later_backups_are_small_and_old_ones_go(empty, key, tmp_path):
 def test_any_moment_of_the_archive(source, empty, key):
     create(source, empty, "--archive", "--key-file", key)
     bookmark, then = commit(source, "CREATE (:person {id: 7})"), content(source)
-    source.write("MATCH (p:person {id: 7}) DETACH DELETE p")
+    deletion = commit(source, "MATCH (p:person {id: 7}) DETACH DELETE p")
     create(source, empty, "--archive", "--key-file", key)
-    assert bookmark in tool("commits", empty, "--largest", 1, "--key-file", key).stdout
+    assert (
+        json.loads(tool("commits", empty, "--largest", 1, "--json", "--key-file", key).stdout)["bookmark"] == deletion
+    )
     assert restored(empty, "--at", bookmark, "--key-file", key) == then != content(source)
 
 
