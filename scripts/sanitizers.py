@@ -91,11 +91,12 @@ ASAN = Half(
         "GRAFT_ACCESS_QUERIES": "500",
         "GRAFT_EXECUTION_QUERIES": "300",
         "GRAFT_OPTIMISATION_STATEMENTS": "150",
-        "GRAFT_PATH_GRAPHS": "20",
+        "GRAFT_PAGING_ROUNDS": "2",
     },
     filters={"*": "-" + ":".join(REPETITIONS)},
     short_layers=["graph", "storage"],
     marker="sanitized",
+    slowdown=3,  # an index's build shortens its slices on a slow server, and can then take minutes
 )
 TSAN = Half(
     "tsan",
