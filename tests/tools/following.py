@@ -45,8 +45,9 @@ class Follower:
             process.kill()
             process.wait()
 
-    def start(self, options: str = "", mode: str = "--follow") -> Self:
-        options += " --decimals float" * (mode == "--follow" and "--decimals" not in options)
+    def start(self, options: str = "", mode: str = "--follow", decimals: str | None = "float") -> Self:
+        if decimals and mode == "--follow":
+            options += f" --decimals {decimals}"
         arguments = f"--from {self.source} --online --uri {self.uri} {mode} {options}".split()
         self.log = self.folder / f"follower{len(self.processes)}.log"
         with self.log.open("w") as log:

@@ -238,6 +238,23 @@ def test_a_decimal_that_gets_a_fraction_becomes_a_float(follower):
     assert repr(follower.values("MATCH (s:sums) RETURN s.n ORDER BY s.id")) == "[7.0, 7.5]"
 
 
+def test_a_follower_that_rounds_without_the_option_names_the_way_to_keep_all_digits(follower):
+    warning = "stores decimals as floats"
+    follower.postgres.run("CREATE TABLE sums (id int PRIMARY KEY, n numeric)")
+    follower.start(decimals="float").catch_up()
+    follower.stop()
+    assert warning not in follower.output()
+
+    follower.start(decimals=None).catch_up("INSERT INTO sums VALUES (1, 0.12345678901234567891)")
+    follower.stop()
+    assert warning in follower.output()
+    assert follower.values("MATCH (s:sums) RETURN s.n") == [0.12345678901234568]
+
+    follower.start(decimals="text").catch_up()
+    assert warning not in follower.output()
+    assert follower.values("MATCH (s:sums) RETURN s.n") == ["0.12345678901234567891"]
+
+
 def test_a_join_table_with_a_new_id_needs_its_ends_in_the_stream(follower):
     follower.start().catch_up()
     follower.postgres.run(

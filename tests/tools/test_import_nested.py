@@ -159,7 +159,7 @@ def test_no_list_of_postgres_is_rounded_unasked(tmp_path):
     with running_postgres(wal_level="logical") as postgres, serving(tmp_path) as server, server.driver() as driver:
         postgres.replace(f"{MARK_TABLE} CREATE TABLE docs (id int PRIMARY KEY, body jsonb); {insert(1)}")
         server.write(ALLOW_NESTING)
-        with Follower(postgres, server.bolt_uri, driver, tmp_path).start("--nested --decimals text") as follower:
+        with Follower(postgres, server.bolt_uri, driver, tmp_path).start("--nested", decimals="text") as follower:
             follower.catch_up()
             follower.catch_up(insert(2))
             assert follower.values("MATCH (d:docs) RETURN d.body") == [MIXED_AS["text"]] * 2

@@ -151,8 +151,12 @@ class Follower {
   void keep_floats(const Position& position) {
     MappingOptions floats = options_.mapping;
     floats.decimals.others = DecimalForm::kFloat;
-    if (options_.mapping.decimals.others == DecimalForm::kUnchosen && position.options == options_checksum(floats))
-      options_.mapping = std::move(floats);
+    if (options_.mapping.decimals.others != DecimalForm::kUnchosen || position.options != options_checksum(floats))
+      return;
+    options_.mapping = std::move(floats);
+    warn_once(
+        "this graph stores decimals as floats, which round those with more than 15 digits. To go on that way, give "
+        "--decimals float. To keep every digit, give --decimals text.");
   }
 
   // Returns only at an error.
