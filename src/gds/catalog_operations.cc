@@ -216,7 +216,8 @@ Names other_owners(const Call& drop) {
   };
   const std::vector<bool> yielded(columns.size() + 1, false);
   Names owners;
-  for (const Row& row : all_rows(perform(drop.query, "gds.graph.list", {Value()}, &yielded))) {
+  const std::vector<Row> graphs = all_rows(perform(drop.query, "gds.graph.list", {Value()}, &yielded));
+  for (const Row& row : graphs) {
     if (column(row, "graphName").as_string() != drop.graph_name()) continue;
     if (const Value* owner = column(row, "configuration").find("username")) owners.emplace_back(owner->as_string());
   }

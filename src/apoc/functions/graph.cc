@@ -143,7 +143,8 @@ Value for_each_node(QueryContext& context, Arguments args, const char* key, Scal
   ProcedureContext caller;
   caller.view = &context.view();
   List out;
-  for (const graph::NodeId id : nodes_in({caller, context, {}}, args[0])) {
+  const auto nodes = nodes_in({caller, context, {}}, args[0]);
+  for (const graph::NodeId id : nodes) {
     const Value found = function(context, List{Value::node(id), value_at(args, 1)});
     if (!found.is_null()) push(context, Value::map({{"node", Value::node(id)}, {key, found}}), &out);
   }

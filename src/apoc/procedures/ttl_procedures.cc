@@ -12,7 +12,8 @@ namespace {
 void require_ttl_index(const graph::GraphView& view) {
   const graph::Catalog& catalog = view.everything().catalog();
   const std::optional<graph::PropertyKeyId> key = catalog.property_key("ttl");
-  for (const graph::IndexDefinition* index : graph::indexes_on(catalog, graph::EntityKind::kNode, {"TTL"})) {
+  const auto indexes = graph::indexes_on(catalog, graph::EntityKind::kNode, {"TTL"});
+  for (const graph::IndexDefinition* index : indexes) {
     if (graph::expire_after_ms(*index) && index->keys[0] == key) return;
   }
   throw_error(ErrorCode::kProcedureCallFailed,

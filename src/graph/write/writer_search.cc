@@ -53,8 +53,9 @@ Sum128 change_tree_text(storage::Fork& fork, storage::TableId table, const Index
   uint32_t length;
   Sum128 sum;
   const bool listed = lists_terms(index);
-  for (const std::string& key : listed && !add ? stored_fulltext_keys(fork.reader(), table, field, id, &length)
-                                               : fulltext_keys(field, id, index, value, &length)) {
+  const auto keys = listed && !add ? stored_fulltext_keys(fork.reader(), table, field, id, &length)
+                                   : fulltext_keys(field, id, index, value, &length);
+  for (const std::string& key : keys) {
     const bool done = add ? tree.insert(key) : tree.erase(key);
     const std::string_view summed = listed ? summed_part(key) : key;
     if (done && !summed.empty()) sum += index_item(index.id, summed);

@@ -151,7 +151,8 @@ void fill_from_apoc(const Value& object, GraphRecord* record) {
   record->start = id_of_json_end(json_member(object, "start"));
   record->end = id_of_json_end(json_member(object, "end"));
   const Value names = json_member(object, node ? "labels" : "label"), properties = json_member(object, "properties");
-  for (const Value& name : node&& names.type() == ValueType::kList ? names.as_list() : graph::List{names}) {
+  const graph::List list = node && names.type() == ValueType::kList ? names.as_list() : graph::List{names};
+  for (const Value& name : list) {
     if (name.type() == ValueType::kString) record->names.emplace_back(name.as_string());
     else if (!name.is_null()) record->problem = "a label or type must be a string";
   }

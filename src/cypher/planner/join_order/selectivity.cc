@@ -115,7 +115,8 @@ const graph::IndexDefinition* CardinalityEstimator::index_for_equality(SampledFi
         !slots_of(value, {filter->variable}).empty())
       return;
     const std::vector<graph::PropertyKeyId> key = {catalog_.property_key(property->name).value_or(graph::kNoToken)};
-    for (const graph::IndexDefinition* index : catalog_.indexes_on(filter->entity, {filter->label_or_type})) {
+    const auto indexes = catalog_.indexes_on(filter->entity, {filter->label_or_type});
+    for (const graph::IndexDefinition* index : indexes) {
       const bool serves =
           index->kind == graph::IndexKind::kRange && index->state == graph::IndexState::kOnline && index->keys == key;
       if (!serves || (best != nullptr && statistics_.index_distinct(index->id) <= statistics_.index_distinct(best->id)))

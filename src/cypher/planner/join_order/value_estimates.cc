@@ -124,7 +124,8 @@ std::optional<double> CardinalityEstimator::distinct_property_values(Slot entity
   const auto token = token_of(domain);
   const auto key = catalog_.property_key(name);
   if (!token || !key) return std::nullopt;
-  for (const graph::IndexDefinition* index : catalog_.indexes_on(domain.entity, {*token})) {
+  const auto indexes = catalog_.indexes_on(domain.entity, {*token});
+  for (const graph::IndexDefinition* index : indexes) {
     if (index->kind == graph::IndexKind::kRange && index->state == graph::IndexState::kOnline &&
         index->keys == std::vector{*key})
       return std::max(1.0, static_cast<double>(statistics_.index_distinct(index->id)));
