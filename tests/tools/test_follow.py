@@ -250,7 +250,7 @@ def test_a_follower_that_rounds_without_the_option_names_the_way_to_keep_all_dig
     assert warning in follower.output()
     assert follower.values("MATCH (s:sums) RETURN s.n") == [0.12345678901234568]
 
-    follower.start(decimals="text").catch_up()
+    follower.start("--resync", decimals="text").catch_up()
     assert warning not in follower.output()
     assert follower.values("MATCH (s:sums) RETURN s.n") == ["0.12345678901234567891"]
 

@@ -156,7 +156,7 @@ class Follower {
     options_.mapping = std::move(floats);
     warn_once(
         "this graph stores decimals as floats, which round those with more than 15 digits. To go on that way, give "
-        "--decimals float. To keep every digit, give --decimals text.");
+        "--decimals float. To store such columns as strings, give --decimals text and start once with --resync.");
   }
 
   // Returns only at an error.
