@@ -5,6 +5,8 @@
 # does not see the atomics of such code, so every layer that shares data between threads in this tier is instrumented.
 set(short_asan_options -fsanitize=address,undefined -fno-sanitize-recover=all)
 set(short_tsan_options -fsanitize=thread)
+# The check for a use after return reads thread-local data in most calls. A shared runtime makes the tests twice as slow.
+set(short_asan_link_options -static-libasan -static-libubsan)
 
 # Compiles the sources of the targets again, in the same units, as the object library <sanitizer>_<name>.
 function(graft_instrument sanitizer name)
@@ -48,7 +50,7 @@ function(graft_short_program sanitizer program own)
   get_target_property(libraries ${program} LINK_LIBRARIES)
   list(REMOVE_ITEM libraries jemalloc)  # sanitizers have their own allocator
   target_link_libraries(${target} PRIVATE ${libraries})
-  target_link_options(${target} PRIVATE ${short_${sanitizer}_options})
+  target_link_options(${target} PRIVATE ${short_${sanitizer}_options} ${short_${sanitizer}_link_options})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${program} LINKER_LANGUAGE CXX
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/short-${sanitizer}/bin)
 endfunction()
