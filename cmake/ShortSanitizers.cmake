@@ -6,7 +6,9 @@
 set(short_asan_options -fsanitize=address,undefined -fno-sanitize-recover=all)
 set(short_tsan_options -fsanitize=thread)
 # The check for a use after return reads thread-local data in most calls. A shared runtime makes the tests twice as slow.
-set(short_asan_link_options -static-libasan -static-libubsan)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  set(short_asan_link_options -static-libasan -static-libubsan)
+endif()
 
 # Compiles the sources of the targets again, in the same units, as the object library <sanitizer>_<name>.
 function(graft_instrument sanitizer name)
