@@ -5,7 +5,8 @@
 # does not see the atomics of such code, so every layer that shares data between threads in this tier is instrumented.
 set(short_asan_options -fsanitize=address,undefined -fno-sanitize-recover=all)
 set(short_tsan_options -fsanitize=thread)
-# The check for a use after return reads thread-local data in most calls. A shared runtime makes the tests twice as slow.
+# ASan's check for a use after return reads thread-local data in most calls. That is slow in a shared library, so a
+# static runtime halves the tests' time.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(short_asan_link_options -static-libasan -static-libubsan)
 endif()

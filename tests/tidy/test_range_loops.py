@@ -33,6 +33,7 @@ def is_unsafe(code, start):
 
 
 def unsafe_lines(text):
+    # The placeholder keeps a list of literals from seeming empty, and the line feeds keep the lines' numbers.
     code = LITERAL_OR_COMMENT.sub(lambda match: "0" + "\n" * match[0].count("\n"), text)
     heads = re.finditer(r"\bfor \(", code)
     return [code.count("\n", 0, head.start()) + 1 for head in heads if is_unsafe(code, head.end())]
