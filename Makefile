@@ -97,7 +97,7 @@ check-programs: setup
 lint: setup
 	@scripts/lint
 
-# The linters, the tests that `make test` leaves out except the slow ones, and a short tier under sanitizers.
+# The linters, and the tests that `make test` leaves out, except the heavy and the slow ones.
 # Lint findings appear before the build. The tier repeats them in its summary, and fails for them.
 check: setup
 	@scripts/lint || true
@@ -105,16 +105,20 @@ check: setup
 	@JOBS=$(JOBS) scripts/run-tests --tier check
 
 # Each long run works on its own copy of the tree, in build/copies. With the suffix -here, a run uses the tree itself.
-LONG_RUNS = test-slow test-full soak test-sanitizers fuzz endurance
+LONG_RUNS = deep test-slow test-full soak test-sanitizers fuzz endurance
 .PHONY: $(LONG_RUNS) $(LONG_RUNS:=-here)
 $(LONG_RUNS):
 	@scripts/in-copy $@ $(MAKE) $@-here
+
+# What a finished feature has to pass besides: the heavy tests, larger random runs, and a short tier under sanitizers.
+deep-here: check-programs
+	@JOBS=$(JOBS) scripts/run-tests --tier deep
 
 # The tests that are marked as slow.
 test-slow-here: check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier slow
 
-# All of the above, then the upgrade, the packages, large graphs, more random statements and more simulator seeds.
+# All of the above, then the upgrade, the packages, large graphs and more simulator seeds.
 test-full-here: check-programs
 	@JOBS=$(JOBS) scripts/run-tests --tier full
 

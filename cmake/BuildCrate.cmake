@@ -1,10 +1,44 @@
-# A script for graft_crate (Cargo.cmake), which sets CARGO, OPTIONS, PACKAGE, TARGET_DIR and OUTPUT.
-# Other build directories share TARGET_DIR, so one lock covers all three steps. The lock lies beside that folder,
-# because cargo cleans only a folder that it has created itself.
+# A script for graft_crate (Cargo.cmake), which sets CARGO, PACKAGE, SOURCE and TARGET_DIR.
+# With OUTPUT, it builds the crate and copies the artifact with that file name there. Without, it runs the crate's tests.
+
+# Other build directories share TARGET_DIR, so one lock covers all steps. The lock lies beside that folder, because
+# cargo cleans only a folder that it has created itself.
 file(LOCK ${TARGET_DIR}.lock)
-# Cargo goes by file times, and would take another checkout's crate for ours.
-execute_process(COMMAND ${CARGO} clean ${OPTIONS} --package ${PACKAGE} COMMAND_ERROR_IS_FATAL ANY)
-execute_process(COMMAND ${CARGO} build ${OPTIONS} COMMAND_ERROR_IS_FATAL ANY)
-cmake_path(GET OUTPUT FILENAME artifact)
-execute_process(COMMAND ${CMAKE_COMMAND} -E copy ${TARGET_DIR}/$ENV{CARGO_BUILD_TARGET}/release/${artifact} ${OUTPUT}
-  COMMAND_ERROR_IS_FATAL ANY)
+
+function(run_cargo command)
+  set(options --release --locked --quiet --target-dir ${TARGET_DIR} --manifest-path ${SOURCE}/Cargo.toml)
+  # Cargo goes by file times, and would take another checkout's crate for ours.
+  execute_process(COMMAND ${CARGO} clean ${options} --package ${PACKAGE} COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CARGO} ${command} ${options} COMMAND_ERROR_IS_FATAL ANY)
+endfunction()
+
+# A hash of everything that decides the artifact, but not of the checkout's place.
+function(hash_inputs result)
+  execute_process(COMMAND ${CARGO} --version --verbose OUTPUT_VARIABLE inputs COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CMAKE_COMMAND} -E environment OUTPUT_VARIABLE variables)
+  string(REGEX MATCHALL "\n(CARGO_|RUST)[^\n]*" variables "\n${variables}")
+  list(SORT variables)
+  file(GLOB_RECURSE sources RELATIVE ${SOURCE} ${SOURCE}/src/*)
+  foreach(name Cargo.toml Cargo.lock ${sources})
+    file(SHA256 ${SOURCE}/${name} content)
+    string(APPEND inputs "${name} ${content}\n")
+  endforeach()
+  string(SHA256 hash "${inputs}${variables}")
+  set(${result} ${hash} PARENT_SCOPE)
+endfunction()
+
+if(NOT DEFINED OUTPUT)
+  run_cargo(test)
+  return()
+endif()
+
+hash_inputs(hash)
+set(kept ${TARGET_DIR}.artifacts/${hash})
+if(NOT EXISTS ${kept})
+  run_cargo(build)
+  cmake_path(GET OUTPUT FILENAME artifact)
+  file(MAKE_DIRECTORY ${TARGET_DIR}.artifacts)
+  file(COPY_FILE ${TARGET_DIR}/$ENV{CARGO_BUILD_TARGET}/release/${artifact} ${kept}.unfinished)
+  file(RENAME ${kept}.unfinished ${kept})
+endif()
+execute_process(COMMAND ${CMAKE_COMMAND} -E copy ${kept} ${OUTPUT} COMMAND_ERROR_IS_FATAL ANY)

@@ -1,5 +1,5 @@
 # Builds Rust crates. All build directories of a user share cargo's target directories, and so the compiled
-# dependencies. GRAFT_CARGO_TARGET_DIR, a cache or environment variable, puts them elsewhere.
+# dependencies and artifacts. GRAFT_CARGO_TARGET_DIR, a cache or environment variable, puts them elsewhere.
 # The PATH comes first and is searched anew each time, because scripts/toolchain may have replaced an old Rust.
 find_program(CARGO_PROGRAM cargo PATHS $ENV{HOME}/.cargo/bin NO_CACHE REQUIRED)
 
@@ -15,20 +15,20 @@ set(GRAFT_CARGO_TARGET_DIR ${cargo_default} CACHE PATH "Where cargo builds")
 
 # graft_crate(<package> <folder> <output>)
 # Builds the crate in <folder> and copies the artifact with the file name of <output> there.
-# Sets <package>_CARGO_OPTIONS for further cargo commands.
+# Sets <package>_TEST_COMMAND to the command that runs the crate's tests.
 function(graft_crate package folder output)
   set(source ${CMAKE_SOURCE_DIR}/${folder})
   set(target ${GRAFT_CARGO_TARGET_DIR}/${package}/target)  # one per crate, because cargo locks it
-  set(options --release --locked --quiet --target-dir ${target} --manifest-path ${source}/Cargo.toml)
+  set(settings -DCARGO=${CARGO_PROGRAM} -DPACKAGE=${package} -DSOURCE=${source} -DTARGET_DIR=${target})
+  set(script -P ${CMAKE_SOURCE_DIR}/cmake/BuildCrate.cmake)
   file(GLOB_RECURSE inputs CONFIGURE_DEPENDS ${source}/src/*.rs)
   add_custom_command(
     OUTPUT ${output}
-    COMMAND ${CMAKE_COMMAND} -DCARGO=${CARGO_PROGRAM} "-DOPTIONS=${options}" -DPACKAGE=${package}
-      -DTARGET_DIR=${target} -DOUTPUT=${output} -P ${CMAKE_SOURCE_DIR}/cmake/BuildCrate.cmake
+    COMMAND ${CMAKE_COMMAND} ${settings} -DOUTPUT=${output} ${script}
     DEPENDS ${inputs} ${source}/Cargo.toml ${source}/Cargo.lock
     COMMENT "Building ${folder} (Rust)"
     VERBATIM)
-  set(${package}_CARGO_OPTIONS ${options} PARENT_SCOPE)
+  set(${package}_TEST_COMMAND ${CMAKE_COMMAND} ${settings} ${script} PARENT_SCOPE)
 endfunction()
 
 # graft_imported_library(<name> <archive> <libraries...>)

@@ -4,7 +4,6 @@ A job belongs to a pool, which limits how many run at once and sets their priori
 order given. Nothing that a job has started outlives the run.
 
 A job that names its inputs is not repeated once it has passed with the same command, variables and inputs.
-A job with a deadline gives way to the clock: it is left out or ended at that time, and then counts as skipped.
 """
 
 import contextlib
@@ -28,7 +27,7 @@ POLL_S = 0.1
 GRACE_S = 20  # for an interrupted job to stop its servers and to say where it was
 PR_SET_CHILD_SUBREAPER = 36
 INTERRUPTED = 130  # the exit code
-OUT_OF_TIME = "out of time"
+DEAREST_TESTS = 20  # in the summary
 
 # ctest puts the number of its entry before each line of output.
 CTEST_PREFIX = re.compile(r"^\d+: ", re.MULTILINE)
@@ -36,25 +35,14 @@ CTEST_PREFIX = re.compile(r"^\d+: ", re.MULTILINE)
 PASSED_TEST = re.compile(r"^\[ RUN +\] .*\n(?:(?!\[ RUN ).*\n)*?\[ +(?:OK|SKIPPED) \] .*\n", re.MULTILINE)
 # The name of a failed test, for GoogleTest, pytest and vitest. A GoogleTest test that crashed has only its first line.
 FAILED_TEST = re.compile(r"^(?:\[ RUN +\]|FAILED|ERROR(?= tests/)| FAIL ) (.+)$", re.MULTILINE)
-# A test that failed by itself, as opposed to one that an interruption cut short.
-FINISHED_FAILURE = re.compile(
-    r"^(?:\[  FAILED  \]|FAILED tests/|ERROR tests/|\S+:\d+: Failure$)|\w+Sanitizer: ", re.MULTILINE
-)
+# src/testing/test_main.cc and tests/cpu_time.py print this line for each test that takes a second or more.
+CPU_TIME = re.compile(r"^CPU time ([\d.]+) s: (.+)\n", re.MULTILINE)
 
 
 @dataclass(eq=False)
 class Pool:
     size: int
     niceness: int = 0
-
-
-@dataclass(frozen=True)
-class Deadline:
-    epoch_s: float
-    name: str  # of the limit, for the summary
-
-    def has_come(self) -> bool:
-        return time.time() >= self.epoch_s
 
 
 @dataclass(eq=False)
@@ -68,11 +56,6 @@ class Job:
     limit_s: float = 3600
     stage: int = 0  # the job starts only after all jobs of lower stages have ended
     inputs: list[str] = field(default_factory=list)  # globs of the programs and files that decide the result
-    skip_reason: str = ""  # if there is one, the job does not run
-    deadline: Deadline | None = None
-
-    def is_out_of_time(self) -> bool:
-        return self.deadline is not None and self.deadline.has_come()
 
 
 # The command by which a person runs a job that was skipped.
@@ -87,6 +70,7 @@ class Outcome:
     tally: Tally = field(default_factory=Tally)
     failures: list[str] = field(default_factory=list)
     skip_reason: str = ""
+    cpu_seconds_of_tests: list[tuple[float, str]] = field(default_factory=list)
 
     @property
     def ok(self) -> bool:
@@ -95,15 +79,6 @@ class Outcome:
 
 def not_run(reason: str) -> Outcome:
     return Outcome("not run", tally=Tally(skipped=1), skip_reason=reason)
-
-
-def skipped(reason: str) -> Outcome:
-    return Outcome("skipped", tally=Tally(skipped=1), skip_reason=reason)
-
-
-def lack_of_time(job: Job) -> str:
-    assert job.deadline
-    return f"it could not end within {job.deadline.name}"
 
 
 def failures_in(output: str) -> list[str]:
@@ -161,8 +136,6 @@ class RunningJob:
             os.killpg(self.process.pid, signal.SIGINT)
 
     def enforce_deadline(self) -> None:
-        if self.job.is_out_of_time():
-            self.stop(OUT_OF_TIME)
         if time.monotonic() < self.deadline:
             return
         if self.stopped_because:
@@ -173,18 +146,17 @@ class RunningJob:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         verdict = self.stopped_because or ("FAILED" if status else "passed")
         output = CTEST_PREFIX.sub("", self.log.read_text(errors="replace"))
+        tests = [(float(seconds), name) for seconds, name in CPU_TIME.findall(output)]
+        output = CPU_TIME.sub("", output)
         tally = count_tests(output)
         skip_reason = ""
-        if verdict == OUT_OF_TIME and (not status or not FINISHED_FAILURE.search(output)):
-            verdict, tally, skip_reason = "skipped", Tally(skipped=1), lack_of_time(self.job)
-            status, output = 0, ""
-        elif verdict != "passed" and not tally.failed:  # a build, a linter or a crash must show in the last line too
+        if verdict != "passed" and not tally.failed:  # a build, a linter or a crash must show in the last line too
             tally += Tally(failed=1)
         elif verdict == "passed" and tally.skipped and not tally.passed:
             verdict, skip_reason = "skipped", f"all its tests were skipped, and {self.log} has their reasons"
         output = PASSED_TEST.sub("", output)
         failures = failures_in(output) if status and verdict != "interrupted" else []
-        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures, skip_reason)
+        outcome = Outcome(verdict, time.monotonic() - self.started, cpu_seconds, tally, failures, skip_reason, tests)
         print(f"== {self.job.name}: {verdict}, {outcome.seconds:.0f} s", flush=True)
         if output.strip() and verdict != "interrupted" and not (self.job.quiet and outcome.ok):
             print(output.rstrip(), flush=True)
@@ -224,18 +196,11 @@ class Scheduler:
             return False
         return sum(other.job.pool is job.pool for other in self.running.values()) < job.pool.size
 
-    def reason_not_to_run(self, job: Job) -> Outcome | None:
-        if job.skip_reason:
-            return skipped(job.skip_reason)
-        if job.needs and not self.outcomes[job.needs].ok:
-            return not_run(f"it needs the job '{job.needs.name}', which has failed")
-        return skipped(lack_of_time(job)) if job.is_out_of_time() else None
-
     def start_jobs(self) -> None:
         for job in filter(self.may_start, list(self.waiting)):
             self.waiting.remove(job)
-            if outcome := self.reason_not_to_run(job):
-                self.outcomes[job] = outcome
+            if job.needs and not self.outcomes[job.needs].ok:
+                self.outcomes[job] = not_run(f"it needs the job '{job.needs.name}', which has failed")
                 continue
             if job.inputs:  # only now have the programs been built
                 stamp = self.stamps[job] = self.logs / "passed" / fingerprint(job)
@@ -269,6 +234,13 @@ class Scheduler:
             time.sleep(POLL_S)
             self.reap()
 
+    def print_dearest_tests(self) -> None:
+        tests = [(*test, job.name) for job, outcome in self.outcomes.items() for test in outcome.cpu_seconds_of_tests]
+        if tests:
+            print("\nThe dearest tests, with the servers and tools that they start:")
+        for seconds, name, job in sorted(tests, reverse=True)[:DEAREST_TESTS]:
+            print(f"{seconds:6.0f} CPU s  {name} ({job})")
+
     def summarize(self, seconds: float, command_for: CommandFor) -> bool:
         """Returns whether all jobs have passed or were skipped."""
         rows = [(job.name, self.outcomes.get(job, not_run("the run was interrupted"))) for job in self.jobs]
@@ -276,6 +248,7 @@ class Scheduler:
         cpu_seconds = sum(outcome.cpu_seconds for _, outcome in rows)
         rows.append(("all", Outcome("FAILED" if failures else "passed", seconds, cpu_seconds)))
         width = max(len(name) for name, _ in rows)
+        self.print_dearest_tests()
         print(f"\n{'':{width}}  {'result':11} seconds  CPU s")
         for name, o in rows:
             counts = "" if o.tally == Tally() else o.tally

@@ -1,4 +1,4 @@
-"""Tells which files are the same as in a commit that has passed CI, so that their checks need not be repeated.
+"""Tells which files are the same as in a commit that has passed CI, so that the linters need not check them again.
 
 .ci/passed-commit names that commit. The variable GRAFT_PASSED_COMMIT takes precedence, and an empty value names none.
 Without such a commit, as in a tarball or a shallow clone, every file counts as changed.
@@ -54,12 +54,6 @@ def unchanged_files() -> set[Path]:
     if (differing := differing_files()) is None:
         return set()
     return paths(git("ls-tree", "-r", "--name-only", "-z", str(commit()))) - differing
-
-
-def has_changes(places: list[str]) -> bool:
-    """Whether one of these files, or a file below one of these folders, differs from the commit."""
-    differing = differing_files()
-    return differing is None or any(path.is_relative_to(ROOT / place) for path in differing for place in places)
 
 
 def text_of(name: str) -> str:

@@ -1,13 +1,11 @@
 """The sanitizers' settings, and their short tier. scripts/run-sanitizers has the long run."""
 
-import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-import passed_commit
 import suites
-from jobs import Deadline, Job, Pool
+from jobs import Job, Pool
 from suites import COMPUTING, SERVERS, Layer
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -24,17 +22,13 @@ REPETITIONS = [
 # Only the long run has these tests.
 NOT_SHORT = [
     "Fiber.*",  # with the short tier's build, these tests crash TSan's own runtime
-    # Each of the rest takes about 20 s, and the tier has ten minutes of processor time.
+    # Each of the rest takes about 20 s.
     "ChangeTargets.WheneverTheForkTakesAnEarlierChangeFollowersGetTheSameState",
     "ReplayGrouping.EveryGroupingGivesTheLeadersState",
     "WriteBatch.GivesTheAnswersAndTheStateOfWritesRowByRow",
 ]
 
-# The layers that share data between threads, and the files that define the short tier under TSan.
-CONCURRENT_LAYERS = ["base", "env", "storage", "raft", "replication", "server", "cypher/executor/parallel"]
-TSAN_SETTINGS = ["cmake/ShortSanitizers.cmake", "scripts/sanitizers.py", "tests/tsan.supp"]
-# Several times the normal duration. A program that hangs has to fail before CI's deadline would have it skipped.
-SHORT_UNIT_LIMIT_S = 20 * 60
+SHORT_UNIT_LIMIT_S = 20 * 60  # several times the normal duration
 
 
 @dataclass
@@ -45,7 +39,6 @@ class Half:
     filters: dict[str, str]
     short_layers: list[str]  # their unit tests belong to the short tier
     marker: str  # of the modules with real servers that the long run takes
-    budget_minutes: int | None = None  # of the long run, with its build
     slowdown: int = 1  # the long run multiplies the deadlines and time limits of real-server tests by this factor
 
     @property
@@ -113,32 +106,18 @@ TSAN = Half(
     },
     short_layers=["replication", "env"],
     marker="concurrent",
-    budget_minutes=60,
     slowdown=10,  # TSan slows a program down 5 to 15 times
 )
 HALVES = {half.preset: half for half in (ASAN, TSAN)}
 
 
-def short_tsan_jobs(waiting: Pool, only_changes: bool) -> list[Job]:
+def short_tier(waiting: Pool) -> list[Job]:
+    """waiting: the pool for unit tests with real timeouts."""
     server = TSAN.build_short("lgraph_server")
     modules = suites.modules_with("races")
-    found = [
+    return [
         server,
         TSAN.real_servers("real servers", SERVERS, modules, "races and not slow", server, TSAN.short_folder),
         *TSAN.short_unit_tests(waiting),
+        *ASAN.short_unit_tests(COMPUTING),
     ]
-    places = [*(f"src/{layer}" for layer in CONCURRENT_LAYERS), *TSAN_SETTINGS, *modules]
-    if only_changes and not passed_commit.has_changes(places):
-        for job in found:
-            job.skip_reason = f"no concurrent layer differs from the commit {passed_commit.commit()}, which has passed"
-    return found
-
-
-def short_tier(waiting: Pool, only_changes: bool) -> list[Job]:
-    """Comes after all other jobs, and gives way to CI's limit. waiting: the pool for unit tests with real timeouts."""
-    found = [*short_tsan_jobs(waiting, only_changes), *ASAN.short_unit_tests(COMPUTING)]
-    for job in found:
-        job.stage = 1
-        if epoch_s := os.environ.get("CI_DEADLINE"):
-            job.deadline = Deadline(float(epoch_s), "CI's time limit")
-    return found

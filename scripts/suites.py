@@ -77,4 +77,4 @@ def modules_with(marker: str) -> list[str]:
 def pytest(name: str, pool: Pool, tests: list[str], markers: str = "", workers: int = 0, timeout_s: int = 600) -> Job:
     options = ["-q", "-rfEs", f"--timeout={timeout_s}", "-m", markers, "-n", str(workers)]  # -rs explains skips
     same_order = {"PYTHONHASHSEED": "0"}  # all workers have to collect the same list, also from a set
-    return Job(name, [PYTHON, "-m", "pytest", *options, *tests], pool, env=same_order)
+    return Job(name, [PYTHON, "-m", "pytest", "-p", "tests.cpu_time", *options, *tests], pool, env=same_order)

@@ -24,7 +24,13 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
   set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
     env/posix/curl_percent_encoding.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
+add_library(graft_test_main STATIC testing/test_main.cc)
+target_link_libraries(graft_test_main PUBLIC gtest fmt::fmt)
 graft_layer(testing DEPS env base LIBS gtest UNITS "warm **")  # all tests link it
+file(REAL_PATH ${CMAKE_BINARY_DIR} real_binary_dir)
+file(REAL_PATH ${CMAKE_SOURCE_DIR} real_source_dir)
+file(RELATIVE_PATH source_from_programs ${real_binary_dir}/bin ${real_source_dir})
+target_compile_definitions(graft_testing PRIVATE GRAFT_SOURCE_DIR="${source_from_programs}")
 graft_layer(storage DEPS env base UNITS "core **")
 include(${CMAKE_SOURCE_DIR}/cmake/StopWords.cmake)
 graft_isolated_crate(graft_fsst src/graph/pages/fsst FUNCTIONS train decode)
@@ -95,9 +101,6 @@ graft_layer(tools DEPS server tables cypher replication graph raft storage env b
         "core **")
 graft_layer(sim DEPS tools server backup libraries cypher replication graph raft storage env base
   UNITS "cold client/* workloads/*" "warm **")
-if(TARGET sim_test)
-  target_compile_definitions(sim_test PRIVATE GRAFT_SIM_SEEDS="${CMAKE_SOURCE_DIR}/tests/sim_seeds.txt")
-endif()
 
 # For the upgrade tests: the same server, but it reads and writes one more format. Its format.cc replaces the layer's.
 set_source_files_properties(replication/members/format.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

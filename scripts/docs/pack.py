@@ -4,6 +4,7 @@ import gzip
 import io
 import sys
 import tarfile
+import zlib
 from pathlib import Path
 
 # No page loads these: source maps, and the files of Sphinx's own search.
@@ -22,6 +23,8 @@ def pack(site: Path, archive: Path) -> None:
                 sys.exit(f"The server reads names of up to {tarfile.LENGTH_NAME} bytes: shorten {entry.name}.")
             entry.size = len(content)
             tar.addfile(entry, io.BytesIO(content))
+    with unfinished.open("r+b") as file:
+        file.write(zlib.crc32(file.read()).to_bytes(4, "little"))
     unfinished.replace(archive)
 
 

@@ -11,6 +11,7 @@
 #include "cypher/test_scripts.h"
 #include "env/posix/file_system.h"
 #include "graph/value/value.h"
+#include "testing/source_path.h"
 
 namespace graft::cypher {
 namespace {
@@ -216,7 +217,7 @@ class Runner {
   }
 
   env::PosixFileSystem files_;
-  const ImportDirectory imports_{&files_, GRAFT_SOURCE_DIR "/tests/cypher/import"};
+  const ImportDirectory imports_{&files_, source_path("tests/cypher/import")};
   InProcessDatabase database_;
   InProcessDatabase::Session first_{database_};
   InProcessDatabase::Session* session_ = &first_;

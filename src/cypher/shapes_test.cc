@@ -21,6 +21,7 @@
 #include "env/fiber.h"
 #include "env/posix/file_system.h"
 #include "testing/setting.h"
+#include "testing/source_path.h"
 
 namespace graft::cypher {
 namespace {
@@ -92,9 +93,7 @@ struct ShapeCase {
   bool rolled_back = false;
 };
 
-std::string source_file(const std::string& path) {
-  return env::PosixFileSystem().read_file(GRAFT_SOURCE_DIR "/" + path).value();
-}
+std::string source_file(const std::string& path) { return env::PosixFileSystem().read_file(source_path(path)).value(); }
 
 std::vector<ShapeCase> read_cases() {
   std::vector<ShapeCase> cases;
@@ -193,7 +192,7 @@ class Shapes : public testing::TestWithParam<const char*> {
   }
 
   env::PosixFileSystem files_;
-  const ImportDirectory imports_{&files_, GRAFT_SOURCE_DIR "/tests/cypher/import"};
+  const ImportDirectory imports_{&files_, source_path("tests/cypher/import")};
   InProcessDatabase database_;
   Parameters facts_;
   std::set<size_t> operators_;

@@ -16,6 +16,7 @@
 #include "cypher/test_query_mutator.h"
 #include "env/posix/file_system.h"
 #include "graph/write/transaction.h"
+#include "testing/source_path.h"
 
 namespace graft::cypher {
 
@@ -61,7 +62,7 @@ inline std::vector<std::string> files_below(const std::string& directory, const 
 // All statements of the scripts in tests/cypher, and all queries of the TCK if GRAFT_TCK names its folder.
 inline std::vector<std::string> statements_of_tests() {
   std::vector<std::string> texts(std::begin(kFuzzSeeds), std::end(kFuzzSeeds));
-  for (const auto& file : files_below(std::string(GRAFT_SOURCE_DIR) + "/tests/cypher", ".test")) {
+  for (const auto& file : files_below(source_path("tests/cypher"), ".test")) {
     std::istringstream in(file);
     std::string line, text;
     while (std::getline(in, line)) {
@@ -173,7 +174,7 @@ struct FuzzedDatabase {
   FuzzedFollower follower;
   Parameters parameters;
   env::PosixFileSystem files;
-  const ImportDirectory imports{&files, GRAFT_SOURCE_DIR "/tests/cypher/import"};
+  const ImportDirectory imports{&files, source_path("tests/cypher/import")};
   bool agree = true;
 };
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "env/posix/file_system.h"
+#include "testing/source_path.h"
 
 namespace graft::cypher {
 
@@ -59,7 +60,7 @@ inline std::vector<ScriptCase> read_script(const std::string& text) {
 // Returns the cases of all scripts, keyed by the file's name without ".test".
 inline std::map<std::string, std::vector<ScriptCase>> read_scripts() {
   env::PosixFileSystem files;
-  const std::string directory = GRAFT_SOURCE_DIR "/tests/cypher/";
+  const std::string directory = source_path("tests/cypher/");
   std::map<std::string, std::vector<ScriptCase>> scripts;
   const auto names = files.list(directory);
   if (!names.ok()) return scripts;

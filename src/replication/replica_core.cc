@@ -243,7 +243,8 @@ void ReplicaCore::on_started(const std::vector<Member>& members) {
   directory_->join(members);
   starts_->use_file();
   peers_->set_cluster_id(files_->identity().cluster_id);
-  if (Status running = start_member(); !running.ok()) fail(std::move(running).error());
+  if (Status running = start_member(); !running.ok()) return fail(std::move(running).error());
+  if (members.empty()) running_->begin_first_election();
 }
 
 void ReplicaCore::on_healed() {

@@ -136,6 +136,14 @@ void RunningMember::start() {
   });
 }
 
+// Only the founder with the lowest id asks, so that the votes do not split. Without it, the timeouts decide as usual.
+void RunningMember::begin_first_election() {
+  const raft::Configuration founders = configuration_of(members_of(graph::GraphView(chain_.applied().version)));
+  GRAFT_CHECK(!founders.voters.empty());
+  if (founders.voters.size() == 1 || std::ranges::min(founders.voters) != self_) return;
+  context_.raft.post([this] { driver_.campaign(); });
+}
+
 // A linearizable read proves it: a leader has confirmed its commit index with a majority, and that is applied here.
 void RunningMember::catch_up() {
   if (context_.board.halted()) return;

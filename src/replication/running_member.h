@@ -72,6 +72,9 @@ class RunningMember final : public ApplierHost, public RaftDriverHost, public Sn
   RunningMember(const MemberContext& context, const AppliedPoint& point, MemberHost& host);
 
   void start();  // once, when others can see this object
+  // After start(), if this member has just founded the cluster: there is no leader whose silence it would have to
+  // await.
+  void begin_first_election();
 
   ClientWork& clients() { return clients_; }  // any role
   MembershipChanges& membership() { return membership_; }

@@ -18,6 +18,7 @@
 #include "sim/workloads/keys.h"
 #include "sim/workloads/rollbacks.h"
 #include "sim/workloads/texts.h"
+#include "testing/source_path.h"
 
 namespace graft::sim {
 namespace {
@@ -113,8 +114,8 @@ INSTANTIATE_TEST_SUITE_P(Workloads, Seeds, ::testing::ValuesIn(workload_names())
 
 // Lines: workload seed [servers], then what it once found.
 TEST(KnownSeeds, StayFixed) {
-  std::ifstream file(GRAFT_SIM_SEEDS);
-  ASSERT_TRUE(file.is_open()) << GRAFT_SIM_SEEDS;
+  std::ifstream file(source_path("tests/sim_seeds.txt"));
+  ASSERT_TRUE(file.is_open());
   std::string line;
   while (std::getline(file, line)) {
     std::istringstream words(line);

@@ -478,7 +478,7 @@ class Cluster:
                         f"node {server.node_id} ended with {server.process.returncode}:\n{server.console()[-2000:]}"
                     )
             try:
-                return self.leader(1, interval=0.2)  # the first election takes a whole timeout
+                return self.leader(1, interval=0.05)
             except AssertionError:  # no leader yet
                 return False
 

@@ -28,7 +28,6 @@ target_link_libraries(graft_covered PRIVATE graft_tools)
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_executable(graft_fuzz EXCLUDE_FROM_ALL ${sources})
 set_source_files_properties(coverage.cc PROPERTIES COMPILE_OPTIONS "-O2;-fno-sanitize=all" SKIP_UNITY_BUILD_INCLUSION ON)
-target_compile_definitions(graft_fuzz PRIVATE GRAFT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 target_link_libraries(graft_fuzz PRIVATE graft_covered graft_tools graft_testing ${libfuzzer})
 # The single files share their unity batches with others, which the library has to supply.
 target_link_options(graft_fuzz PRIVATE -Wl,--wrap=__sanitizer_cov_trace_pc,--allow-multiple-definition)

@@ -9,6 +9,7 @@
 #include "cypher/test_fuzzed_database.h"
 #include "env/trace.h"
 #include "target.h"
+#include "testing/source_path.h"
 
 namespace graft::fuzz {
 namespace {
@@ -26,7 +27,7 @@ Target* chosen_target = nullptr;  // never destroyed: at the exit, the thread-lo
 
 Inputs literals_of_tests(const std::string& folder, const std::string& ending, std::string_view quote) {
   Inputs literals;
-  for (const std::string& file : cypher::files_below(GRAFT_SOURCE_DIR "/" + folder, ending)) {
+  for (const std::string& file : cypher::files_below(source_path(folder), ending)) {
     for (size_t begin = file.find(quote); begin != std::string::npos;) {
       begin += quote.size();
       const size_t end = file.find(quote, begin);

@@ -5,6 +5,7 @@
 
 #include "cypher/test_fuzzed_database.h"
 #include "target.h"
+#include "testing/source_path.h"
 #include "tools/import/test_import.h"
 
 namespace graft::fuzz {
@@ -12,7 +13,7 @@ namespace {
 
 class ImportTarget final : public Target {
   Inputs seeds() override {
-    Inputs texts = cypher::files_below(GRAFT_SOURCE_DIR "/tests/cypher/import", ".csv");
+    Inputs texts = cypher::files_below(source_path("tests/cypher/import"), ".csv");
     std::ranges::move(literals_of_tests("tests/tools", ".py", "\"\"\""), std::back_inserter(texts));
     for (const char* quote : {"\"", "'"}) {
       for (const std::string& text : literals_of_tests("tests/tools", ".py", quote)) {

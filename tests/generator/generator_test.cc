@@ -20,6 +20,7 @@
 #include "graph/access/password_cost.h"
 #include "plan_coverage.h"
 #include "statement_generator.h"
+#include "testing/source_path.h"
 #include "testing/test_directory.h"
 
 namespace graft::generator {
@@ -190,7 +191,7 @@ class Fixture {
   const Grammar& grammar_;
   env::PosixClock clock_;
   env::PosixFileSystem files_;
-  const cypher::ImportDirectory imports_{&files_, GRAFT_SOURCE_DIR "/tests/cypher/import"};
+  const cypher::ImportDirectory imports_{&files_, source_path("tests/cypher/import")};
   env::ThreadRunner timers_{"watch"};
   TestDirectory directory_;
   cypher::SpillSpace spill_{files_, {.directory = directory_.path(), .test_rows = 4}};
@@ -236,7 +237,7 @@ class Coverage {
 TEST(Generator, EveryStatementIsAnsweredOrRefused) {
   graph::use_cheapest_password_hashes();
   Watch::install();
-  Grammar grammar(GRAFT_SOURCE_DIR "/tests/generator/grammar.txt");
+  Grammar grammar(source_path("tests/generator/grammar.txt"));
   Fixture model(grammar, Setting::kIndexed);
   StatementGenerator generator(grammar, model.database);
   cypher::Parameters all_parameters;

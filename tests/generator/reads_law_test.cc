@@ -13,6 +13,7 @@
 #include "graph/access/password_cost.h"
 #include "plan_coverage.h"
 #include "statement_generator.h"
+#include "testing/source_path.h"
 
 namespace graft::generator {
 namespace {
@@ -247,8 +248,8 @@ void check_coverage(Findings& findings, const std::set<std::string>& routines) {
 
 TEST(LawOfReads, AWriteThatChangesAnAnswerConflictsWithTheRead) {
   graph::use_cheapest_password_hashes();
-  Grammar grammar(GRAFT_SOURCE_DIR "/tests/generator/grammar.txt");
-  grammar.read(GRAFT_SOURCE_DIR "/tests/generator/reads.txt");
+  Grammar grammar(source_path("tests/generator/grammar.txt"));
+  grammar.read(source_path("tests/generator/reads.txt"));
   const auto first = test_setting<uint64_t>("GRAFT_READS_SEED", 0);
   const auto rounds = test_setting<uint64_t>("GRAFT_READS_ROUNDS", kRoundsForAllRoutines);
   Findings findings;

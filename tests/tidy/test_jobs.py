@@ -113,33 +113,21 @@ def test_a_job_that_has_passed_runs_again_only_with_other_inputs(tmp_path):
 
 def test_the_summary_names_each_skipped_job_with_its_reason_and_its_command(tmp_path):
     jobs = """
-        job("same", "touch ran", skip_reason="nothing differs"), job("kit", "echo 3 skipped"),
-        build := job("build", "false"), job("test", "touch ran", needs=build)"""
+        job("kit", "echo 3 skipped"), build := job("build", "false"), job("test", "touch ran", needs=build)"""
     _, output, _ = finish(start(tmp_path, jobs))
     assert [line for line in output.splitlines() if line.startswith("Skipped ")] == [
-        "Skipped same: nothing differs. To run it: sh -c 'touch ran'",
         "Skipped kit: all its tests were skipped, and logs/kit.log has their reasons. To run it: sh -c 'echo 3 skipped'",
         "Skipped test: it needs the job 'build', which has failed. To run it: sh -c 'touch ran'",
     ]
     assert not (tmp_path / "ran").exists()
 
 
-def test_only_jobs_with_a_deadline_give_way_to_it(tmp_path):
-    limit = 'jobs.Deadline(time.time() + 1, "the limit")'
-    jobs = f"""
-        slow := job("slow", "{STUBBORN}", one, deadline={limit}),
-        job("late", "touch ran", needs=slow, deadline=slow.deadline), job("always", "true", one)"""
-    code, output, results = finish(start(tmp_path, jobs))
-    assert code == 0 and results == {"slow": "skipped", "late": "skipped", "always": "passed", "all": "passed"}
-    assert output.count("it could not end within the limit") == 2 and not (tmp_path / "ran").exists()
-
-
-@pytest.mark.parametrize("failure", ["[  FAILED  ] A.B (1 ms)", "WARNING: ThreadSanitizer: data race"])
-def test_a_deadline_hides_no_earlier_failure(tmp_path, failure):
-    clock = "type('Clock', (), {'has_come': pathlib.Path('failed').exists, 'name': 'the limit'})"
-    jobs = f"""job("slow", "echo '{failure}'; touch failed; sleep 600", deadline={clock})"""
-    code, output, _ = finish(start(tmp_path, jobs))
-    assert code == 1 and failure in output
+def test_the_summary_lists_the_twenty_dearest_tests_of_all_jobs(tmp_path):
+    for job, times in {"odd": range(1, 30, 2), "even": range(2, 30, 2)}.items():
+        (tmp_path / job).write_text("".join(f"CPU time {seconds}.0 s: T.n{seconds}\n" for seconds in times))
+    _, output, _ = finish(start(tmp_path, 'job("odd", "cat odd"), job("even", "cat even")'))
+    listed = [line.split() for line in output.splitlines() if "T.n" in line]
+    assert listed == [[str(n), "CPU", "s", f"T.n{n}", "(odd)" if n % 2 else "(even)"] for n in range(29, 9, -1)]
 
 
 def test_a_hanging_job_is_ended(tmp_path):

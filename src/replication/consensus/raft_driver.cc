@@ -147,7 +147,7 @@ void RaftDriver::tick() {
   GRAFT_CHECK(role_.is_current());
   if (!node_) return;
   tick_counts() ? node_->tick() : node_->tick_heartbeat();
-  // A voter ignores the request until it has noticed the leader's death itself.
+  // A voter ignores the request until it has started, or has noticed the leader's death itself.
   if (last_tick_ < campaigns_until_ && node_->status().role == raft::Role::kPreCandidate) node_->campaign();
   reads_.tick(*node_, leader_term());
   write_commit_index();
@@ -246,6 +246,7 @@ void RaftDriver::compact(raft::LogIndex index) {
 
 void RaftDriver::campaign() {
   if (!node_) return;
+  campaigns_until_ = clock_.monotonic() + election_timeout();
   node_->campaign();
   schedule_ready();
 }
@@ -253,10 +254,7 @@ void RaftDriver::campaign() {
 void RaftDriver::forget_leader(bool campaigns) {
   GRAFT_CHECK(role_.is_current() && node_ != nullptr);
   node_->forget_leader();
-  if (campaigns) {
-    campaigns_until_ = clock_.monotonic() + election_timeout();
-    node_->campaign();
-  }
+  if (campaigns) campaign();
   schedule_ready();
 }
 

@@ -95,6 +95,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   // The newest term, and the end of the log: on the leader including what is not durable yet.
   std::optional<Promises> promises() const;
   Status transfer_leader(raft::MemberId to);
+  // Asks for pre-votes now, and at each tick for one election timeout, unless a leader appears.
   void campaign();
   // The leader's process is gone, so this follower grants pre-votes without waiting for the election timeout.
   // campaigns: it also asks for them. A majority has to come to the same conclusion before the term changes.
@@ -183,7 +184,7 @@ class RaftDriver final : public Consensus, public raft::LogReader {
   env::Duration last_tick_{0};
   uint32_t grace_ = 0;  // ticks that are not counted
   uint32_t ticks_since_grace_ = 0;
-  env::Duration campaigns_until_{0};  // see forget_leader
+  env::Duration campaigns_until_{0};  // see campaign
   env::Duration abstains_until_{0};   // see step_down
   uint64_t sent_bytes_ = 0;
   std::atomic<raft::LogIndex> commit_index_{0};

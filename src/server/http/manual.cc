@@ -3,7 +3,9 @@
 #include <charconv>
 
 #include <fmt/format.h>
+#include <zlib.h>
 
+#include "base/codec.h"
 #include "env/trace.h"
 
 namespace graft::server {
@@ -14,8 +16,8 @@ constexpr uint64_t kMaxManualBytes = uint64_t{32} << 20;
 
 // The layout of a header in POSIX's ustar format.
 constexpr size_t kTarBlockBytes = 512, kTarNameBytes = 100, kTarSizeOffset = 124, kTarSizeDigits = 11;
-constexpr size_t kTarSumOffset = 148, kTarSumBytes = 8;
 
+// Returns the archive without its checksum.
 Result<std::string> read_manual_archive(env::FileSystem& files, const std::string& path) {
   GRAFT_TRY_ASSIGN(const std::unique_ptr<env::File> file, files.open(path, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const uint64_t size, file->size());
@@ -23,6 +25,11 @@ Result<std::string> read_manual_archive(env::FileSystem& files, const std::strin
     return Error{ErrorCode::kIo, fmt::format("{} has more than {} MB", path, kMaxManualBytes >> 20)};
   std::string bytes(size, '\0');
   GRAFT_TRY(file->read_at(0, bytes.data(), bytes.size()));
+  const size_t end = size - std::min<size_t>(size, sizeof(uint32_t));
+  const uint32_t checksum = ByteReader(std::string_view(bytes).substr(end)).u32();
+  if (checksum != crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), end))
+    return Error{ErrorCode::kIo, path + " is damaged"};
+  bytes.resize(end);
   return bytes;
 }
 
@@ -30,18 +37,9 @@ struct TarEntry {
   std::string_view name, content;
 };
 
-// The sum of the header's bytes, in which the field of the sum counts as spaces.
-bool has_right_sum(std::string_view header) {
-  uint32_t stored = 0, sum = 0;
-  std::from_chars(header.data() + kTarSumOffset, header.data() + kTarSumOffset + kTarSumBytes, stored, 8);
-  for (size_t i = 0; i < header.size(); ++i)
-    sum += i >= kTarSumOffset && i < kTarSumOffset + kTarSumBytes ? ' ' : static_cast<uint8_t>(header[i]);
-  return sum == stored;
-}
-
 // Removes the first entry from `archive`. Returns nullopt if the archive does not begin with a whole entry.
 std::optional<TarEntry> take_tar_entry(std::string_view* archive) {
-  if (archive->size() < kTarBlockBytes || !has_right_sum(archive->substr(0, kTarBlockBytes))) return std::nullopt;
+  if (archive->size() < kTarBlockBytes) return std::nullopt;
   const std::string_view name = archive->substr(0, kTarNameBytes);
   const char* digits = archive->data() + kTarSizeOffset;
   uint64_t size = 0;
@@ -75,9 +73,7 @@ Status Manual::load(env::FileSystem& files, const std::string& program) {
     std::optional<TarEntry> entry = take_tar_entry(&rest);
     if (!entry || !entry->name.ends_with(kCompressed)) return Error{ErrorCode::kIo, path + " is damaged"};
     entry->name.remove_suffix(kCompressed.size());
-    Page::File file = Page::File::of(entry->name, std::string(entry->content), true);
-    if (!file.decompressed().ok()) return Error{ErrorCode::kIo, path + " is damaged"};
-    files_.emplace(entry->name, std::move(file));
+    files_.emplace(entry->name, Page::File::of(entry->name, std::string(entry->content), true));
   }
   return {};
 }

@@ -1,7 +1,8 @@
 #pragma once
 
 // The manual, which a member serves at /docs/. It is a file beside the program, so that a changed page needs no
-// compiler: a tar archive of the site's files, each compressed with gzip. scripts/docs/pack.py writes it.
+// compiler: a tar archive of the site's files, each compressed with gzip, and then the CRC-32 of that archive.
+// scripts/docs/pack.py writes it.
 
 #include <map>
 #include <string>
