@@ -95,8 +95,9 @@ uint64_t VersionCheckpoint::enqueue_page(uint64_t slot, PageNo no) {
 }
 
 uint64_t VersionCheckpoint::enqueue_node(const Frame& f) {
-  // Most of a small root would be nearly empty nodes. Root 0 keeps them whole, as page files of format 1 have them.
-  size_t slots = kFanout;
+  // Most of a small root would be empty slots. Root 0 keeps the few lengths of nodes in memory, so that a new extent
+  // often fits into the gap of an old one.
+  size_t slots = f.next;
   while (root_of_[table_] != 0 && slots > 1 && f.image[slots - 1] == 0) --slots;
   const uint64_t n = slots * sizeof(uint64_t);
   Pending p{file_slot(file_.allocate(n, placement_), n), f.node, n, tables_[table_].id, f.first, {}};
@@ -143,7 +144,7 @@ void VersionCheckpoint::walk(uint64_t max_bytes) {
       continue;
     }
     Frame& f = path_.back();
-    if (f.next == kFanout) {
+    if (f.next * sizeof(uint64_t) == f.node->used.load(std::memory_order_relaxed)) {
       uint64_t slot = enqueue_node(f);
       path_.pop_back();
       if (path_.empty()) tables_[table_++].slot = slot;
@@ -197,8 +198,9 @@ void VersionCheckpoint::publish_batch() {
 
 void VersionCheckpoint::publish(const Pending& p) {
   uint64_t former = p.page->disk.load(std::memory_order_relaxed);
-  if (!p.node.empty() && p.length != kNodeBytes) p.page->short_on_disk = true;
-  heap_.publish_disk(p.page, p.slot, p.node.empty() ? p.length : kNodeBytes);
+  const uint64_t length = p.node.empty() ? p.length : p.page->used.load(std::memory_order_relaxed);
+  if (p.length != length) p.page->short_on_disk = true;
+  heap_.publish_disk(p.page, p.slot, length);
   // The page had outgrown its extent: from this version on the short one is never read.
   if (former != 0) versions_.retire_extent(former, p.page->born, version_.number());
 }

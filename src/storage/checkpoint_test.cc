@@ -297,6 +297,10 @@ TEST(Damage, IsNamedAndNeverBelieved) {
       ASSERT_TRUE(checkpoint(*store, 1).ok());
     }
     uint64_t offset = round < 30 ? rng() % 8192 : kSegmentBytes + rng() % (fs.file_size(kPath) - kSegmentBytes);
+    if (round >= 60) {  // most of the file is empty
+      const std::string content = fs.read_file(kPath).value();
+      offset = content.find_last_not_of('\0', offset);
+    }
     fs.flip_byte(kPath, offset);
     StoreOptions options;
     options.map_reserve_bytes = uint64_t{1} << 30;
@@ -351,7 +355,7 @@ TEST(Damage, OfTheNewestSuperblockGivesTheCheckpointBeforeOrAnError) {
         Model later = model;
         apply_changes(rng, *store, later, 200);
         auto running = store->begin_checkpoint(store->applied(), {});
-        for (int i = 0; i < 3; ++i) ASSERT_TRUE((*running)->step(20'000).ok());
+        for (int i = 0; i < 3; ++i) ASSERT_TRUE((*running)->step(4'000).ok());  // it stays unfinished
       }
     }
     fs.flip_byte(kPath, (checkpoints % 2 == 0 ? 0 : kSuperblockBytes) + rng() % 64);  // sequence is checkpoints + 1
@@ -407,7 +411,7 @@ TEST(Snapshot, ChunksRebuildTheVersion) {
   auto target = open_store(fs2);
   fork = target->fork(target->head());
   std::string key;
-  for (int chunks = 0;; ++chunks) {
+  for (;;) {
     auto chunk = store->read_snapshot_chunk(version, &key, 2000);
     ASSERT_TRUE(chunk.ok());
     if (chunk->empty()) break;

@@ -153,14 +153,15 @@ void Fork::retire_tree(uint64_t slot, const Place& place) {
 // The node that *slot names, copied first unless this fork owns it.
 uint64_t* Fork::own_node(uint64_t* slot, const Place& place) {
   if (owns(*slot)) return SizeCache::reset(PageHeader::of(*slot));
-  PageHeader* node = make(kNodeBytes, SizeCache::kNodeCapacity);
   const char* old = file_->resolve(*slot);
   const uint64_t stored = old == nullptr ? 0 : slot_length_field(*slot);  // null: absent, or damaged and reported
+  const uint64_t length = node_bytes_for(stored / sizeof(uint64_t));
+  PageHeader* node = make(length, length + SizeCache::kBytesBehindSlots);
   if (old != nullptr) std::memcpy(node->bytes(), old, stored);
-  std::memset(node->bytes() + stored, 0, kNodeBytes - stored);
+  std::memset(node->bytes() + stored, 0, length - stored);
   bytes_copied_ += stored;
   retire(*slot, place);
-  *slot = heap_slot(node, kNodeBytes);
+  *slot = heap_slot(node, length);
   return SizeCache::reset(node);
 }
 
@@ -180,7 +181,17 @@ uint64_t* Fork::slot_for_write(TableId id, PageNo no, uint32_t level) {
   for (uint32_t shift = t.depth * kFanoutBits; shift != level * kFanoutBits;) {
     uint64_t* node = own_node(slot, above({id, no}, shift / kFanoutBits));
     shift -= kFanoutBits;
-    slot = &node[(no >> shift) & (kFanout - 1)];
+    const uint64_t index = (no >> shift) & (kFanout - 1);
+    if (const uint64_t slots = stored_slots(*slot); index >= slots) {
+      const uint64_t length = node_bytes_for(index + 1);
+      PageHeader* const longer = make(length, length + SizeCache::kBytesBehindSlots);
+      uint64_t* const children = SizeCache::reset(longer);
+      std::fill(std::copy_n(node, slots, children), children + length / sizeof(uint64_t), 0);
+      free_own(PageHeader::of(*slot));
+      *slot = heap_slot(longer, length);
+      node = children;
+    }
+    slot = &node[index];
   }
   return slot;
 }
@@ -290,8 +301,9 @@ void Fork::erase(TableId table, PageNo no) {
     *slot = 0;
     if (level + 1 >= depth) return;
     uint64_t* node = slot - ((no >> (level * kFanoutBits)) & (kFanout - 1));
+    uint64_t* end = node + (reinterpret_cast<PageHeader*>(node) - 1)->used / sizeof(uint64_t);
     const auto exists = [](uint64_t child) { return child != 0; };
-    if (std::any_of(slot, node + kFanout, exists) || std::any_of(node, slot, exists)) return;
+    if (std::any_of(slot, end, exists) || std::any_of(node, slot, exists)) return;
   }
 }
 

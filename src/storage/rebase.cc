@@ -118,21 +118,25 @@ class StoreImpl::Rebase {
     if (!own && as_theirs) return theirs.slot;
     if (level) fork_.retire(theirs.slot, place);
     if (!own) return make_node(merged);
-    std::memcpy(SizeCache::reset(PageHeader::of(ours)), merged.data(), kNodeBytes);
+    // A slot that was empty stays empty, so the node is long enough.
+    std::memcpy(SizeCache::reset(PageHeader::of(ours)), merged.data(), slot_length_field(ours));
     return ours;
   }
 
   uint64_t make_node(const std::array<uint64_t, kFanout>& children) {
-    PageHeader* node = fork_.make(kNodeBytes, SizeCache::kNodeCapacity);
-    std::memcpy(SizeCache::reset(node), children.data(), kNodeBytes);
-    return heap_slot(node, kNodeBytes);
+    uint64_t slots = kFanout;
+    while (slots != 0 && children[slots - 1] == 0) --slots;
+    const uint64_t length = node_bytes_for(slots);
+    PageHeader* node = fork_.make(length, length + SizeCache::kBytesBehindSlots);
+    std::memcpy(SizeCache::reset(node), children.data(), length);
+    return heap_slot(node, length);
   }
 
   // A table that the fork had changed before it dropped it.
   void free_own_tree(uint64_t slot, uint32_t depth) {
     if (!fork_.owns(slot)) return;
     const auto* children = reinterpret_cast<const uint64_t*>(PageHeader::of(slot)->bytes());
-    for (uint32_t i = 0; depth != 0 && i < kFanout; ++i) free_own_tree(children[i], depth - 1);
+    for (uint32_t i = 0; depth != 0 && i < stored_slots(slot); ++i) free_own_tree(children[i], depth - 1);
     fork_.free_own(PageHeader::of(slot));
   }
 

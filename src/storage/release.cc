@@ -5,9 +5,10 @@
 
 namespace graft::storage {
 
-size_t CleanPageReleaser::clean_children(const uint64_t* children) {
+size_t CleanPageReleaser::clean_children(uint64_t node) {
+  const auto* children = reinterpret_cast<const uint64_t*>(PageHeader::of(node)->bytes());
   size_t n = 0;
-  for (uint32_t i = 0; i < kFanout; ++i) n += extent_of(children[i]) != 0;
+  for (uint32_t i = 0; i < stored_slots(node); ++i) n += extent_of(children[i]) != 0;
   return n;
 }
 
@@ -17,7 +18,8 @@ void CleanPageReleaser::find(TableId table, uint64_t slot, uint32_t depth, PageN
     const auto* children = reinterpret_cast<const uint64_t*>(PageHeader::of(slot)->bytes());
     uint32_t shift = (depth - 1) * kFanoutBits;
     PageNo from = cursor_.table == table && cursor_.page > first ? (cursor_.page - first) >> shift : 0;
-    for (PageNo i = from; i < kFanout; ++i) find(table, children[i], depth - 1, first + (i << shift), max_pages);
+    for (PageNo i = from; i < stored_slots(slot); ++i)
+      find(table, children[i], depth - 1, first + (i << shift), max_pages);
     return;
   }
   if (cursor_.table == table && first < cursor_.page) return;
@@ -26,9 +28,8 @@ void CleanPageReleaser::find(TableId table, uint64_t slot, uint32_t depth, PageN
     cursor_ = {cursor_.root, table, first};
     return;
   }
-  looked_ += depth == 0 ? 1 : kFanout;
-  size_t n = depth == 0 ? extent_of(slot) != 0
-                        : clean_children(reinterpret_cast<const uint64_t*>(PageHeader::of(slot)->bytes()));
+  looked_ += depth == 0 ? 1 : stored_slots(slot);
+  size_t n = depth == 0 ? extent_of(slot) != 0 : clean_children(slot);
   if (n == 0 && (depth == 0 || extent_of(slot) == 0)) return;
   found_ += n + (depth == 1 && extent_of(slot) != 0);
   leaves_.push_back({table, first, depth});
@@ -40,7 +41,7 @@ void CleanPageReleaser::switch_leaf(const Place& leaf) {
   if (leaf.level == 1) {
     uint64_t* children =
         whole != 0 ? reinterpret_cast<uint64_t*>(PageHeader::of(*slot)->bytes()) : fork_.own_node(slot, leaf);
-    for (uint32_t i = 0; i < kFanout; ++i) {
+    for (uint32_t i = 0; i < stored_slots(*slot); ++i) {
       uint64_t extent = extent_of(children[i]);
       if (extent == 0) {
         GRAFT_CHECK(whole == 0 || children[i] == 0 || slot_in_file(children[i]));  // F3

@@ -32,7 +32,7 @@ class CleanPageReleaser {
 
   void release_root(size_t max_pages);
   void find(TableId table, uint64_t slot, uint32_t depth, PageNo first, size_t max_pages);
-  static size_t clean_children(const uint64_t* children);
+  static size_t clean_children(uint64_t node);
   void switch_leaf(const Place& leaf);
 
   Fork& fork_;

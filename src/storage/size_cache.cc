@@ -8,7 +8,7 @@
 namespace graft::storage {
 namespace {
 
-constexpr uint32_t kDataBytesWord = kFanout, kDiskBytesWord = kFanout + 1;
+constexpr uint32_t kDataBytesWord = 0, kDiskBytesWord = 1;  // behind the slots
 constexpr uint64_t kNotCounted = UINT64_MAX;
 
 TreeSize size_of_page(uint64_t length) { return {length, disk_bytes_for(length)}; }
@@ -23,9 +23,10 @@ TreeSize with_own_extent(TreeSize children, uint64_t node) {
 uint64_t disk_bytes_for(uint64_t length) { return ExtentAllocator::extent_bytes(sizeof(ExtentHeader) + length); }
 
 uint64_t* SizeCache::reset(PageHeader* node) {
-  GRAFT_CHECK(node->capacity >= kNodeCapacity);
+  const uint64_t length = node->used.load(std::memory_order_relaxed);
+  GRAFT_CHECK(node->capacity >= length + kBytesBehindSlots);
   auto* words = reinterpret_cast<uint64_t*>(node->bytes());
-  words[kDiskBytesWord] = kNotCounted;
+  words[length / sizeof(uint64_t) + kDiskBytesWord] = kNotCounted;
   return words;
 }
 
@@ -49,9 +50,10 @@ TreeSize SizeCache::count_children(std::span<const uint64_t> children, uint32_t 
 // Readers of one version may race here. They all store the same data_bytes.
 TreeSize SizeCache::count_heap_node(uint64_t slot, uint32_t depth, CountBudget* budget) {
   auto* words = reinterpret_cast<uint64_t*>(PageHeader::of(slot)->bytes());
-  const std::atomic_ref<uint64_t> data_bytes(words[kDataBytesWord]), disk_bytes(words[kDiskBytesWord]);
+  const uint64_t slots = stored_slots(slot);
+  const std::atomic_ref<uint64_t> data_bytes(words[slots + kDataBytesWord]), disk_bytes(words[slots + kDiskBytesWord]);
   if (disk_bytes.load() != kNotCounted) return with_own_extent({data_bytes.load(), disk_bytes.load()}, slot);
-  const TreeSize children = count_children({words, kFanout}, depth, budget);
+  const TreeSize children = count_children({words, slots}, depth, budget);
   if (children.complete) {
     data_bytes.store(children.data_bytes);
     disk_bytes.store(children.disk_bytes);

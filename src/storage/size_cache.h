@@ -10,6 +10,8 @@
 //  C3  A checkpoint records the sizes of the extents that it writes. Once a version has been counted, counting a later
 //      version therefore needs no disk.
 
+#include <algorithm>
+#include <bit>
 #include <mutex>
 #include <optional>
 #include <span>
@@ -23,7 +25,7 @@ class PageFile;
 
 class SizeCache {
  public:
-  static constexpr uint64_t kNodeCapacity = kNodeBytes + 2 * sizeof(uint64_t);
+  static constexpr uint64_t kBytesBehindSlots = 2 * sizeof(uint64_t);
   // Call for a new node in memory, and whenever a node's slots are about to change. Returns those slots.
   static uint64_t* reset(PageHeader* node);
 
@@ -49,5 +51,11 @@ class SizeCache {
 // The disk space of a page or map node of this length, with its header and the rest of its size class. A tight
 // extent takes a little less.
 uint64_t disk_bytes_for(uint64_t length);
+
+// The length of a node in memory that has room for this many slots. A sparse table, such as one with a few pages for
+// each label, would otherwise consist mostly of empty slots.
+inline uint64_t node_bytes_for(uint64_t slots) {
+  return std::bit_ceil(std::max<uint64_t>(slots, 8)) * sizeof(uint64_t);
+}
 
 }  // namespace graft::storage

@@ -44,7 +44,7 @@ void VersionSet::free_tree(uint64_t slot, uint32_t depth, std::unordered_set<uin
   PageHeader* page = PageHeader::of(slot);
   if (depth != 0) {
     const auto* children = reinterpret_cast<const uint64_t*>(page->bytes());
-    for (uint32_t i = 0; i < kFanout; ++i) free_tree(children[i], depth - 1, freed);
+    for (uint32_t i = 0; i < stored_slots(slot); ++i) free_tree(children[i], depth - 1, freed);
   }
   heap_.free(page);
 }
