@@ -18,7 +18,7 @@ class Writes(threading.Thread):
     def run(self):
         try:
             with self.cluster.driver() as driver, driver.session() as session:
-                while not self.stop_asked.is_set():
+                while not self.stop_asked.wait(0.005):
                     started = time.monotonic()
                     session.run(self.statement, id=next(self.ids)).consume()
                     self.took.append(time.monotonic() - started)

@@ -162,7 +162,7 @@ def test_a_driver_follows_the_leader(tmp_path):
         def work():
             number = 0
             with driver.session() as session:
-                while not ended.is_set():
+                while not ended.wait(0.005):
                     try:
                         session.execute_write(lambda tx, n=number: tx.run("CREATE (:W {n: $n})", n=n).consume())
                         acknowledged.append(number)

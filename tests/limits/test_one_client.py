@@ -87,7 +87,7 @@ def others_are_answered(server):
         try:
             with Bolt(server.address, (5, 8), AUTH) as bolt:
                 bolt.socket.settimeout(SECONDS)
-                while not over.is_set():
+                while not over.wait(0.005):
                     assert bolt.run("RETURN 1")[0] == [[1]]
         except Exception as error:
             failures.append(error)

@@ -31,7 +31,7 @@ def write_until(stop, cluster, history):
                    FOREACH (n IN range(1, 10) | CREATE (p)-[:OWNS {since: $i}]->(:thing {n: n}))
                    WITH p MATCH (p)-->(t) WITH t LIMIT 3 DETACH DELETE t"""
     with cluster.driver() as driver, driver.session() as session:
-        while not stop.is_set():
+        while not stop.wait(0.005):
             session.execute_write(lambda tx: tx.run(statement, i=len(history) * 37).consume())
             index = index_of(min(session.last_bookmarks().raw_values))
             status = session.execute_read(lambda tx: tx.run("CALL db.bolt.getRaftStatus()").single()[0])

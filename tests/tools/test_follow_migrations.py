@@ -377,7 +377,7 @@ def test_random_migrations_beside_writers(follower, postgres, seed):
     """An advisory lock keeps the migrations from deadlocking with the writers, so any failure is the program's fault."""
 
     def write(tables, own):
-        while not done.is_set():
+        while not done.wait(0.01):
             postgres.run("".join(random_write(own, tables) for _ in range(40)))
 
     draw, done = random.Random(seed), threading.Event()

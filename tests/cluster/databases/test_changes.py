@@ -229,7 +229,7 @@ def test_a_consumer_on_random_members_rebuilds_the_graph_across_a_failover(clust
     large = "UNWIND range(0, 99) AS i MATCH (n:Item {id: i}) SET n.text = $text"  # 3 MB: sent in parts
 
     def write(driver):
-        while not stop.is_set():
+        while not stop.wait(0.005):
             try:
                 run(driver, name, random.choice(small), i=random.randrange(100))
                 written.append(1)

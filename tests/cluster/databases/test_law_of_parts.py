@@ -165,7 +165,7 @@ def check_identities(rows, about):
 
 
 def count_in_turn(admin, databases, stop):
-    while not stop.is_set():
+    while not stop.wait(0.01):
         for database in databases:
             admin.execute_query("MATCH (c:Counter) SET c.count = c.count + 1", database_=database)
 

@@ -26,7 +26,7 @@ class Writer(threading.Thread):
     def run(self):
         number = 0
         with self.cluster.driver(**self.driver_keys) as driver:
-            while not self.stop_asked.is_set():
+            while not self.stop_asked.wait(0.005):
                 number += 1
                 try:
                     with driver.session(database=self.database) as session:

@@ -61,7 +61,7 @@ def test_leadership_does_not_go_to_a_member_that_sleeps(cluster, state):
 
     def write():
         with leader.driver() as driver, driver.session() as session:
-            while not ended.is_set():
+            while not ended.wait(0.005):
                 session.run("MATCH (c:Counter) SET c.n = c.n + 1").consume()
                 written.append(True)
 
@@ -116,7 +116,7 @@ def test_readers_are_not_sent_to_a_member_that_is_being_filled(cluster):
 
     def read():
         with cluster.driver(max_transaction_retry_time=0) as driver:
-            while not ended.is_set():
+            while not ended.wait(0.005):
                 try:
                     summary = driver.execute_query("RETURN 1 AS one", routing_="r", database_="default").summary
                     served.append("{}:{}".format(*summary.server.address))

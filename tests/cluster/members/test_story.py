@@ -286,3 +286,8 @@ def test_founders_wait_for_the_missing_one(tmp_path):
         cluster.wait_serving()
     finally:
         cluster.__exit__()
+
+
+def test_a_new_cluster_does_not_wait_for_an_election_timeout(tmp_path):
+    with Cluster(tmp_path, bolt_raft_tick_interval=100, bolt_raft_election_tick=10_000) as cluster:
+        assert cluster.leader().node_id == 1
