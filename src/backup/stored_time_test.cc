@@ -30,7 +30,7 @@ TEST(StoredTime, SoIsAManifest) {
 TEST(StoredTime, SoIsTheHeaderOfACommit) {
   const auto is_read = [](uint64_t time_us) {
     std::string bytes;
-    graph::encode_header({.time_us = time_us}, /*is_undo=*/false, &bytes);
+    graph::encode_header({.time_us = time_us}, {}, &bytes);
     return graph::decode_header(bytes).has_value();
   };
   EXPECT_TRUE(is_read(env::kLatestTimeUs));

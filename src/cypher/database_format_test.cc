@@ -16,19 +16,24 @@ TEST(DatabaseFormat, RecordsOfDatabasesLeaveCachedRightsAlone) {
   EXPECT_NE(graph::access_version(database.view()), before);
 }
 
-TEST(DatabaseFormat, IndexesOnItemsAndInnerKeysWaitForAllMembers) {
-  InProcessDatabase database;
-  graph::IdAllocator ids(database.view());
-  graph::GraphTransaction held(database.store().fork(database.store().head()), ids, nullptr);
-  held.set_system_record(graph::kClusterFormatKey, "\x09");
-  database.store().append_head(held.release_fork());
-  database.store().advance_applied();
-  for (const std::string key : {"EACH n.tags", "n.meta.lang"}) {
-    const auto refused = database.run("CREATE INDEX FOR (n:A) ON " + key);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_TRUE(refused.error().message.contains("needs format 10")) << refused.error().message;
+TEST(DatabaseFormat, ClosedRulesShareTheirKeysOnlyOnceAllMembersCanReadThat) {
+  for (const uint8_t format : {10, 11}) {
+    InProcessDatabase database;
+    graph::IdAllocator ids(database.view());
+    graph::GraphTransaction held(database.store().fork(database.store().head()), ids, nullptr);
+    held.set_system_record(graph::kClusterFormatKey, std::string(1, static_cast<char>(format)));
+    database.store().append_head(held.release_fork());
+    database.store().advance_applied();
+    const char* const type = "{(:A => {a :: INTEGER} CLOSED), (:B => {b :: INTEGER} CLOSED), (:C => {c :: INTEGER})}";
+    ASSERT_TRUE(database.run(std::string("ALTER CURRENT GRAPH TYPE SET ") + type).ok());
+    const graph::GraphView view = database.view();
+    const auto has_hash = [](const graph::ConstraintDefinition& rule) { return rule.shape.shared_keys_hash != 0; };
+    EXPECT_EQ(std::ranges::count_if(view.catalog().constraints(), has_hash), format == 10 ? 0 : 2);
+    EXPECT_TRUE(database.run("CREATE (:A:B {a: 1, b: 1}), (:B:C {c: 1})").ok());
+    EXPECT_FALSE(database.run("CREATE (:B {a: 1})").ok());
+    EXPECT_FALSE(database.run("MATCH (n:C) REMOVE n:C").ok());
+    EXPECT_FALSE(database.run("ALTER CURRENT GRAPH TYPE DROP {(:C =>)}").ok());
   }
-  EXPECT_TRUE(database.run("CREATE INDEX FOR (n:A) ON n.tags").ok());
 }
 
 }  // namespace

@@ -160,6 +160,7 @@ class Prepared final : public PreparedQuery {
   bool only_frees_space() const override {
     return is_dropping_command(statement_) || (analysis_.standalone_call && effects().has(Effect::kFreesSpace));
   }
+  bool needs_dialect() const override { return analysis_.needs_dialect; }
   bool expects_large_write() const override { return planned_.expects_large_write; }
   const std::vector<Notification>& notifications() const override { return notifications_; }
   PlanDescription plan() const override {
@@ -386,6 +387,10 @@ class Engine final : public QueryEngine, public NestedStatements {
 
   std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) override {
     return prepare_within(context, {text});
+  }
+
+  bool may_write(QueryContext& context, std::string_view text) override {
+    return prepare_within(context, {text})->effects().writes();
   }
 
   Part start_part(QueryContext& caller, const GraphPart& part, const graph::GraphView& view,

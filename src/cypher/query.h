@@ -100,6 +100,8 @@ class PreparedQuery {
   // Whether the whole statement is one command, or one call, that only drops stored data. Such a statement runs even
   // while the audit log has no space.
   virtual bool only_frees_space() const { return false; }
+  // Whether it calls substring(), which has another result in TuGraph, while the configuration names no dialect.
+  virtual bool needs_dialect() const { return false; }
   // Whether several threads would share its work on this graph, and a second run would read the same and do nothing
   // else.
   virtual bool is_large_pure_read(const graph::GraphView& /*view*/) const { return false; }

@@ -78,6 +78,7 @@ std::string_view HttpReader::path() const {
 
 std::string_view HttpReader::header(std::string_view name) const { return parser_->get()[name]; }
 std::string HttpReader::host() const { return host_of_header(header("Host")); }
+WebHeaders HttpReader::web_headers() const { return WebHeaders::of(parser_->get()); }
 bool HttpReader::is_whole() const { return parser_->is_done(); }
 bool HttpReader::keeps_alive() const { return is_whole() && parser_->keep_alive(); }
 bool HttpReader::takes_chunks() const { return parser_->get().version() >= 11; }

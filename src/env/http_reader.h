@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "env/web_headers.h"
+
 namespace graft::env {
 
 // Reads one connection's HTTP requests (RFC 9112), using Boost.Beast: first the head, then the body on demand. A
@@ -30,11 +32,12 @@ class HttpReader {
   std::string_view path() const;                         // as sent, without the query
   std::string_view header(std::string_view name) const;  // empty when there is none
   std::string host() const;                              // from the Host header, without the port; empty if invalid
-  bool is_whole() const;                                 // false: a body is still to be read
-  bool keeps_alive() const;                              // false if the client asks to close, or the body is unread
-  bool takes_chunks() const;                             // the answer's length need not be known: HTTP/1.1
-  bool expects_continue() const;                         // the client sends its body after "100 Continue"
-  int refusal() const { return refusal_; }               // kRefused: the status, 400, 413 or 431
+  WebHeaders web_headers() const;
+  bool is_whole() const;                    // false: a body is still to be read
+  bool keeps_alive() const;                 // false if the client asks to close, or the body is unread
+  bool takes_chunks() const;                // the answer's length need not be known: HTTP/1.1
+  bool expects_continue() const;            // the client sends its body after "100 Continue"
+  int refusal() const { return refusal_; }  // kRefused: the status, 400, 413 or 431
 
  private:
   struct Parser;

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "env/clock.h"
+#include "env/web_headers.h"
 
 namespace graft::env {
 
@@ -18,11 +19,6 @@ struct Address {
   uint16_t port = 0;
   bool operator==(const Address&) const = default;
   std::string to_string() const;  // host:port, [v6]:port
-};
-
-// The headers of the HTTP request through which a client has come. Each is empty if absent.
-struct WebHeaders {
-  std::string origin, host, forwarded_for;
 };
 
 // Door 5: byte streams. Connection's methods are thread-safe. A connection belongs to one io role for its whole life.

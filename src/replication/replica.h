@@ -63,10 +63,11 @@ struct ReplicaOptions {
   env::Duration state_sums_interval = std::chrono::seconds(10);  // how often members compare their states
   env::Duration scrub_interval = std::chrono::hours(12);         // how often all pages are checked
   FormatVersion newest_format = kNewestFormat;                   // lower in tests of older programs
-  std::string default_password_record;                           // value of kDefaultUserKey, written at genesis
-  bool default_password_is_public = false;                       // see kUnusedPasswordKey
-  std::string cluster_secret;                                    // shared by all members; empty: none
-  env::Transport::Accept accept_client;  // accepts forwarded client connections; null: refuse them
+  std::string refusal_of_default_password;  // if not empty, no cluster is founded whose first user would get that one
+  std::string default_password_record;      // value of kDefaultUserKey, written at genesis
+  bool default_password_is_public = false;  // see kUnusedPasswordKey
+  std::string cluster_secret;               // shared by all members; empty: none
+  env::Transport::Accept accept_client;     // accepts forwarded client connections; null: refuse them
   // These two are called on the raft role, and may be null. The second lets the clients of a member that is being
   // removed turn to other members. Its callback may come on any role.
   std::function<void()> on_new_leader;

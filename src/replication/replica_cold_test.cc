@@ -152,7 +152,7 @@ TEST_F(ColdClusterTest, SharedRolesFindTheirPagesFetched) {
   expect_prefetched("an index build", [&] {
     write_everywhere(repeated(1, index_on("bio")));
     ASSERT_TRUE(eventually([&] {
-      return graph::GraphView(leader().replica().applied().version).catalog().indexes().back().state ==
+      return graph::GraphView(leader().replica().applied().version).catalog().indexes().rbegin()->state ==
              graph::IndexState::kOnline;
     }));
     write_everywhere(repeated(1, connect));
@@ -166,7 +166,7 @@ TEST_F(ColdClusterTest, ASortedBuildIsFetchedToo) {
   load();
   const auto percent = [&] {
     const graph::GraphView view(leader().replica().applied().version);
-    return view.index_populated_percent(view.catalog().indexes().back());
+    return view.index_populated_percent(*view.catalog().indexes().rbegin());
   };
   expect_prefetched("a sorted build", [&] {
     write_everywhere(repeated(1, index_on("bio")));

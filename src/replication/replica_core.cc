@@ -184,8 +184,15 @@ Status ReplicaCore::obtain_state() {
     ask_peers();
     return {};
   }
+  GRAFT_TRY(check_may_found());
   GRAFT_TRY(files_->found({options_.self}, {}));
   return start_member();
+}
+
+Status ReplicaCore::check_may_found() const {
+  if (options_.refusal_of_default_password.empty() || files_->copied()) return {};
+  if (has_users(graph::GraphView(files_->applied()))) return {};
+  return Error{ErrorCode::kInvalidArgument, options_.refusal_of_default_password};
 }
 
 void ReplicaCore::ask_peers() {

@@ -79,6 +79,7 @@ class ReplicaCore final : public std::enable_shared_from_this<ReplicaCore>,
   void on_snapshot_connection(const Hello& hello, std::shared_ptr<FrameChannel> channel) override;
   // ---- StartupHost, HealerHost, SnapshotSearchHost, ReinstaterHost
   void on_started(const std::vector<Member>& members) override;
+  Status check_may_found() const override;
   void on_startup_failed(Error error) override { fail(std::move(error)); }
   void on_removed(const std::string& reason) override { halt(ReplicaState::kRemoved, reason); }
   void on_healed() override;

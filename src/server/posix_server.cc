@@ -12,6 +12,7 @@
 #include "env/posix/process.h"
 #include "env/posix/supervisor.h"
 #include "env/posix/trace.h"
+#include "env/subnet.h"
 #include "env/trace.h"
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
@@ -88,7 +89,7 @@ ServerPlatform PosixServer::platform(uint64_t descriptors, AddProcedures add_pro
           /*workers_can_wait=*/true,
           add_procedures,
           "/proc/self/exe",
-          env::local_subnets,
+          env::local_addresses,
           env::is_own_account};
 }
 
@@ -155,6 +156,12 @@ Status PosixServer::start(std::string_view first_password) {
   replication::ReplicaOptions options = replica_options(config_);
   options.default_password_record = default_user_record(random_, first_password);
   options.default_password_is_public = first_password == kDefaultPassword;
+  if (config_.needs_own_password && options.default_password_is_public && !config_.is_temporary &&
+      !config_.disable_auth && !env::is_loopback(config_.host) && config_.host != "localhost") {
+    options.refusal_of_default_password =
+        "a new cluster needs a password for the user admin, because a published port can make any client look like one "
+        "of a private network. Set GRAFT_PASSWORD, as in `docker run -e GRAFT_PASSWORD=choose-one ...`";
+  }
   GRAFT_TRY(server_.start(std::move(options), first_password));
   watch_.post([this] { grow_pools(max_worker_threads()); });
   sum_up_trace();

@@ -102,6 +102,7 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   const pid_t parent = env::parent_process();
   Config config = parsed.config;
   config.is_temporary = temporary;
+  config.needs_own_password = !from_environment("GRAFT_REQUIRE_PASSWORD").empty();
   if (temporary && std::ranges::count(config.given, "directory") == 0) config.directory.clear();
   fill_memory_limits(env::memory_bytes(), &config);
   GRAFT_TRY(leave_root(config));

@@ -274,7 +274,7 @@ SessionOptions Server::session_options(Authenticator& authenticator) {
   options.first_password = first_password_.get();
   if (config_.is_temporary && config_.disable_auth && platform_.is_own_account != nullptr)
     options.check_account = std::bind_front(&Server::check_account, this);
-  if (platform_.local_subnets != nullptr)
+  if (platform_.local_addresses != nullptr)
     options.check_public_password = std::bind_front(&Server::check_public_password, this);
   if (token_verifier_) options.tokens = &*token_verifier_;
   options.require_password_change = config_.require_password_change;
@@ -380,24 +380,21 @@ Status Server::check_public_password(const std::string& peer, const env::WebHead
                              env::printable(headers.origin, 100), config_.ssl_auth == "required" ? "https" : "http",
                              env::Address{own_member(config_).ip, config_.port}.to_string(), command)};
   }
+  std::vector<std::string> own = platform_.local_addresses();
+  for (const replication::Member& member : status.members) own.push_back(member.ip);
   const auto is_near = [&](const std::string& ip) {
-    const auto has_it = [&](const std::string& subnet) { return env::is_in_subnet(ip, subnet); };
-    return env::is_private_address(ip) || std::ranges::any_of(status.members, has_it, &replication::Member::ip) ||
-           std::ranges::any_of(platform_.local_subnets(), has_it);
+    return env::is_private_address(ip) ||
+           std::ranges::any_of(own, [&](const std::string& address) { return env::is_in_subnet(ip, address); });
   };
   // Any proxy is believed here, because its word can only bar a client.
-  std::vector<std::string> route = listed_addresses(headers.forwarded_for);
-  for (std::string& entry : route)
-    if (env::canonical_ip(entry).empty()) entry = env::ip_of_peer(entry);  // some proxies add the port
-  std::erase(route, "");
-  route.push_back(env::ip_of_peer(peer));
+  const std::vector<std::string> route = hops_of(peer, headers);
   const auto far = std::ranges::find_if_not(route, is_near);
   if (far == route.end()) return {};
   return Error{ErrorCode::kUnauthorized,
                fmt::format("The public password works only from private networks, and not from {}. Choose a password: "
                            "restart the server with GRAFT_PASSWORD if nobody has logged in yet, or run this in "
                            "lgraph_cli on the server's machine: {}",
-                           env::canonical_ip(*far), command)};
+                           env::printable(*far, 100), command)};
 }
 
 Status Server::start_backups(prometheus::Registry& metrics) {

@@ -84,7 +84,7 @@ struct ServerPlatform {
   void (*add_procedures)(cypher::ProcedureRegistry&) = nullptr;  // the test-only server's faults
   std::string program;  // the path of the running program, beside which the manual lies; empty in the simulator
   // See env/posix/local_network.h. Both are null in the simulator.
-  std::vector<std::string> (*local_subnets)() = nullptr;
+  std::vector<std::string> (*local_addresses)() = nullptr;
   bool (*is_own_account)(std::string_view peer, std::span<const uint16_t> ports) = nullptr;
 };
 

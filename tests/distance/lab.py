@@ -48,7 +48,7 @@ class Board(ctypes.Structure):
 
 
 def ip(host):
-    return f"192.0.2.{100 + host}"
+    return f"10.200.0.{100 + host}"
 
 
 def wait_for(condition, seconds):
@@ -99,7 +99,7 @@ class Lab:
             "link set lo up",
             "link set wire up txqueuelen 20000",
             *(f"addr add {ip(h)}/32 dev wire" for h in hosts),
-            f"route add 192.0.2.0/24 dev wire src {ip(hosts[0])} congctl {os.environ.get('TCP', 'cubic')}",
+            f"route add 10.200.0.0/24 dev wire src {ip(hosts[0])} congctl {os.environ.get('TCP', 'cubic')}",
         ]
         subprocess.run(["ip", "-batch", "-"], input="\n".join(steps), text=True, check=True)
         return device

@@ -320,3 +320,11 @@ def test_without_authentication_and_dialect(tmp_path):
         for text in (r"RETURN '\usepackage'", r"RETURN 'password \usepackage'"):
             with pytest.raises(neo4j.exceptions.CypherSyntaxError, match="Unicode"):
                 server.query(text)
+
+
+def test_substring_is_refused_until_a_dialect_is_chosen(tmp_path):
+    with Cluster(tmp_path) as cluster:
+        for member in cluster.leader(), cluster.followers()[0]:
+            for script in "RETURN substring('abc', 1, 1)", "CREATE ({text: substring('abc', 1, 1)})":
+                assert "dialect" in refusal(Client(member).cypher(script))
+            assert member.query("RETURN substring('abc', 1, 1) AS text, COUNT { () } AS n") == [{"text": "b", "n": 0}]

@@ -57,6 +57,14 @@ def test_it_starts_by_itself(image, network, tmp_path):
             client.exec(f"{program} --help")
 
 
+def test_a_new_cluster_needs_a_password_unless_it_listens_on_loopback(image, network):
+    with image.run(["bash"], network=network.namespace()) as container:
+        refused = container.exec("graft-entrypoint --directory /tmp/open", check=False)
+        assert refused.returncode != 0 and "GRAFT_PASSWORD" in refused.stdout
+    with image.run(["--host", "127.0.0.1"], network=network.namespace()) as server:
+        wait_healthy(image, server)
+
+
 def test_health_check_and_programs_follow_the_servers_flags(image, network):
     flags = ["--directory", "/srv/my data", "--host", "127.0.0.5", "--bolt_port", "7000"]
     with image.run(flags, {"GRAFT_PASSWORD": "the first"}, network=network.namespace()) as server:

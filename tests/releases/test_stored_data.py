@@ -40,8 +40,9 @@ def server_on(directory, folder):
     return server
 
 
-def assert_answers(server, stored):
-    expected = json.loads((stored / "answers.json").read_text())
+def assert_answers(server, stored, with_ids=True):
+    answers = json.loads((stored / "answers.json").read_text())
+    expected = {question: answer for question, answer in answers.items() if with_ids or "id(" not in question}
     with server.driver() as driver:
         found = content.answers(driver, expected.keys() - {content.CLERKS_QUESTION})
     if content.CLERKS_QUESTION in expected:
@@ -117,7 +118,7 @@ def test_a_majority_raises_an_older_format_and_the_rest_catches_up(tmp_path, for
         leader = cluster.leader(60)
         assert leader.raft_status()["format"] == PREVIOUS
         leader.write("CREATE DATABASE later")
-        assert_answers(leader, stored)
+        assert_answers(leader, stored, with_ids=False)  # the answers are those of the standalone server
         third.start()
         wait_for(lambda: has_newest_format(third), "the newest format", 60)
         cluster.wait_applied()
@@ -145,5 +146,7 @@ def test_the_previous_format_stays_held(tmp_path):
     with server_on(unpack(PREVIOUS, tmp_path) / "held", tmp_path) as server:
         server.wait_serving().write("CREATE ()")
         assert server.raft_status()["format"] == PREVIOUS
+        server.write("CALL apoc.trigger.add('copy', 'CREATE (:Copy)', {phase: 'after'})")
+        mistake = "CALL db.history() YIELD txId, nodesCreated WHERE nodesCreated > 0 WITH txId LIMIT 1"
         with pytest.raises(neo4j.exceptions.Neo4jError, match="releaseFormat"):
-            server.write("GRANT READ HISTORY ON DATABASE * TO reader")
+            server.write(f"{mistake} CALL db.undo(txId, {{afterTriggers: 'skip'}}) YIELD nodesDeleted RETURN *")

@@ -70,4 +70,8 @@ def test_a_crate_is_built_once_for_each_content(tmp_path):
         run("cmake", *settings, f"-DOUTPUT={crate}/word", "-P", ROOT / "cmake/BuildCrate.cmake", cwd=crate)
         return run(crate / "word", cwd=crate), len(builds.read_text())
 
-    assert [build("first", "old"), build("second", "new"), build("third", "old")] == [("old", 1), ("new", 2), ("old", 2)]
+    assert [build("first", "old"), build("second", "new"), build("third", "old")] == [
+        ("old", 1),
+        ("new", 2),
+        ("old", 2),
+    ]

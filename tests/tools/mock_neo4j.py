@@ -76,8 +76,12 @@ class MockNeo4j(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
     def result(self, statement):
-        if statement.startswith("SHOW"):
+        if statement.removeprefix("CYPHER 25 ").startswith("SHOW"):
             rules = self.indexes if "INDEXES" in statement else self.constraints
+            if not statement.startswith("CYPHER 25"):  # Cypher 5 cannot express the type VECTOR
+                rules = [
+                    row | {"createStatement": None} if "VECTOR" in row.get("propertyType", "") else row for row in rules
+                ]
             columns = sorted({column for row in rules for column in row})
             return columns, [[row.get(column) for column in columns] for row in rules]
         rows = self.relationships if "->" in statement else self.nodes

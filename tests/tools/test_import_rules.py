@@ -2,7 +2,7 @@
 
 import pytest
 from mock_neo4j import PASSWORD, MockNeo4j, rule
-from transfer import load, rows
+from transfer import load, rows, serving
 
 FILES = {"p.csv": "id,size\n1,1\n2,-2\n", "k.csv": "from,to\n1,2\n2,1\n"}
 BOTH = "--nodes Part=p.csv --relationships IN=k.csv"
@@ -33,3 +33,13 @@ def test_an_offline_import_publishes_no_violation(tmp_path, monkeypatch):
         source.constraints = [rule("c", "NODE_CONDITION", "a", createStatement=statement)]
         assert "`a` is 1" in load(tmp_path, f"--to data --from bolt://{source.address}", code=1)
     assert not (tmp_path / "data/seed").exists()
+
+
+def test_a_copy_from_neo4j_has_its_constraint_on_a_vector(tmp_path, monkeypatch):
+    monkeypatch.setenv("GRAFT_FROM_PASSWORD", PASSWORD)
+    vector = "VECTOR<FLOAT32 NOT NULL>(3)"
+    with MockNeo4j() as source:
+        source.constraints = [rule("v", "NODE_PROPERTY_TYPE", "v", propertyType=vector, createStatement="CREATE ...")]
+        load(tmp_path, f"--to data --from bolt://{source.address}")
+    with serving(tmp_path) as copy:
+        assert rows(copy, "SHOW CONSTRAINTS YIELD name, propertyType") == [("v", vector)]

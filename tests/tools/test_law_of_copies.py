@@ -11,6 +11,7 @@ import itertools
 import os
 import pathlib
 import random
+import re
 import subprocess
 import threading
 
@@ -51,6 +52,7 @@ DENIALS = [
     "ALL ON DATABASE {}",
     "READ {{phone}} ON HOME GRAPH",
 ]
+COPIERS_RIGHTS = ["DATABASE MANAGEMENT ON DBMS", "ALL ON DATABASE *", "EXECUTE ADMIN PROCEDURES ON DBMS"]
 
 
 @dataclasses.dataclass
@@ -62,13 +64,18 @@ class Source:
     leader: Server
     copy: str
     folder: pathlib.Path
+    copier: str = AUTH[0]  # the user who copies; all have the same password
+
+    def copy_by(self, statement):
+        with self.member.driver(auth=(self.copier, AUTH[1])) as driver, driver.session() as session:
+            session.run(statement).consume()
 
     def write(self, *statements):
         for statement in statements:
             self.leader.write(statement)
 
     def tool(self, program, arguments):
-        return run(program, self.folder, arguments)
+        return run(program, self.folder, f"{arguments} --user {self.copier}")
 
     def export(self, options=""):
         self.tool("lgraph_export", f"--uri {self.member.bolt_uri} --database {self.name} --to export {options}")
@@ -85,7 +92,7 @@ class Source:
 
     @property
     def uri(self):
-        return f"--from {self.member.bolt_uri} --from-database {self.name}"
+        return f"--from {self.member.bolt_uri} --from-database {self.name} --from-user {self.copier}"
 
 
 def export_offline(source):
@@ -120,29 +127,29 @@ def backup_of_one(source):
 
 
 def copy_of_present(source):
-    source.member.write(f"CREATE DATABASE {source.copy} AS COPY OF {source.name}")
+    source.copy_by(f"CREATE DATABASE {source.copy} AS COPY OF {source.name}")
 
 
 def copy_of_past(source):
     [row] = source.leader.query("CALL db.history.window()", database=source.name)
     source.write(f"USE {source.name} CREATE (:Later)")
-    source.member.write(f"CREATE DATABASE {source.copy} AS COPY OF {source.name} AT {row['lastTxId']}")
+    source.copy_by(f"CREATE DATABASE {source.copy} AS COPY OF {source.name} AT {row['lastTxId']}")
 
 
 def copy_of_snapshot(source):
     source.member.write(f"USE {source.name} CALL db.snapshot.create('{source.copy}')")
     source.write(f"CREATE DATABASE {source.copy}")
-    source.member.write(f"CREATE OR REPLACE DATABASE {source.copy} AS COPY OF {source.name} AT '{source.copy}'")
+    source.copy_by(f"CREATE OR REPLACE DATABASE {source.copy} AS COPY OF {source.name} AT '{source.copy}'")
 
 
 def undrop_of_replaced(source):
     source.write(f"CREATE OR REPLACE DATABASE {source.name} AS COPY OF {source.name}")
-    source.member.write(f"UNDROP DATABASE {source.name} AS {source.copy}")
+    source.copy_by(f"UNDROP DATABASE {source.name} AS {source.copy}")
 
 
 def undrop(source):
     source.write(f"DROP DATABASE {source.name}")
-    source.member.write(f"UNDROP DATABASE {source.name} AS {source.copy}")
+    source.copy_by(f"UNDROP DATABASE {source.name} AS {source.copy}")
 
 
 IMPORTS = [export_offline, export_online, export_script, from_offline, from_online]
@@ -253,6 +260,64 @@ def test_a_copy_is_complete(cluster, tmp_path, monkeypatch, seed, way):
     source.write("REVOKE DENY READ {phone} ON HOME GRAPH FROM reader")
     for name in source.name, source.copy:
         source.write(f"DROP DATABASE {name} IF EXISTS DESTROY DATA")
+
+
+@pytest.mark.parametrize("way", WAYS, ids=lambda way: way.__name__)
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_copy_by_another_user_is_complete_or_fails(cluster, tmp_path, monkeypatch, seed, way):
+    chance, number, leader = random.Random(f"{seed} {way.__name__}"), next(NUMBERS), cluster.leader()
+    source = Source(f"source{number}", leader, leader, f"copy{number}", tmp_path, copier=f"carl{number}")
+    source.write(f"CREATE DATABASE {source.name}", *(f"USE {source.name} {each}" for each in DEFINITIONS))
+    source.write(
+        f"USE {source.name} CREATE (:Account {{id: 1, phone: 'secret'}})",
+        f"DENY READ {{phone}} ON GRAPH {source.name} TO reader",
+        f"CREATE USER {source.copier} SET PASSWORD '{AUTH[1]}' CHANGE NOT REQUIRED",
+        f"CREATE ROLE copiers{number}",
+        f"GRANT {chance.choice(COPIERS_RIGHTS)} TO copiers{number}",
+        f"GRANT READ HISTORY ON DATABASE * TO copiers{number}",
+        f"GRANT ROLE architect, copiers{number} TO {source.copier}",
+    )
+    monkeypatch.setenv("GRAFT_FROM_PASSWORD", AUTH[1])
+    try:
+        way(source)
+    except (neo4j.exceptions.Forbidden, AssertionError) as refusal:  # the latter is a tool's exit code
+        assert re.search("administrator|not allowed|needs the right|[Pp]ermission", str(refusal))
+    else:
+        with contextlib.ExitStack() as stack:
+            is_offline = (tmp_path / "data").exists()
+            server = stack.enter_context(serving(tmp_path)) if is_offline else leader
+            database = "default" if is_offline else source.copy
+            check_copy(server, database, 0, triggers_run=way in IMPORTS)
+            add_reader(server, f"bob{number}", "system")
+            assert phones(server, f"bob{number}", database) == []
+    for name in source.name, source.copy:
+        source.write(f"DROP DATABASE {name} IF EXISTS DESTROY DATA")
+
+
+def test_another_user_exports_the_data_alone_on_request(cluster, tmp_path):
+    leader = cluster.leader()
+    leader.write("CREATE DATABASE plain")
+    leader.write("USE plain CREATE ()")
+    leader.write(f"CREATE USER dora SET PASSWORD '{AUTH[1]}' CHANGE NOT REQUIRED")
+    leader.write("GRANT ROLE architect TO dora")
+    arguments = f"--uri {leader.bolt_uri} --user dora --database plain --to export"
+    assert "--data-only" in run("lgraph_export", tmp_path, arguments, code=1) and not (tmp_path / "export").exists()
+    assert "1 node" in run("lgraph_export", tmp_path, f"{arguments} --data-only")
+    assert "1 node" in load(tmp_path, "--from export --to data")
+
+
+@pytest.mark.parametrize("moment", ["", "AT 'kept'", "AT 2"])
+def test_a_named_option_takes_effect_in_a_copy(cluster, moment):
+    leader = cluster.leader()
+    leader.write("CREATE OR REPLACE DATABASE lapsing")
+    index = "CREATE INDEX FOR (n:TTL) ON (n.ttl) OPTIONS {expireAfter: 0}"
+    for statement in index, "CREATE ()", "CALL db.snapshot.create('kept')", "CREATE ()":
+        leader.write(f"USE lapsing {statement}")
+    for options, expiry in ("", "PAUSED"), ("OPTIONS {expiry: 'ON'}", None):
+        leader.write(f"CREATE OR REPLACE DATABASE lapsed AS COPY OF lapsing {moment} {options}")
+        assert value(leader, "system", "SHOW DATABASE lapsed YIELD options RETURN DISTINCT options.expiry") == expiry
+    for name in "lapsing", "lapsed":
+        leader.write(f"DROP DATABASE {name} DESTROY DATA")
 
 
 def test_an_import_replaces_no_other_definition(cluster, tmp_path):

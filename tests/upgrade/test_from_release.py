@@ -96,15 +96,10 @@ def lead(cluster, server):
     wait_for(leads, f"node {server.node_id} leads")
 
 
-def assert_rules_need_the_format(leader):
-    for statement in (
-        "ALTER CURRENT GRAPH TYPE ADD {(:Unused => {key :: INTEGER})}",
-        "ALTER CURRENT GRAPH TYPE SET {(:Unused => :Other)}",
-        "CREATE CONSTRAINT FOR (i:item) REQUIRE i.key >= 0",
-        "CREATE CONSTRAINT FOR p = ()-[:UNUSED]->+() REQUIRE acyclic(p)",
-    ):
-        with pytest.raises(neo4j.exceptions.Neo4jError, match="needs? format 10"):
-            leader.write(statement)
+def change_graph_type(leader):
+    """Both versions have to derive the same rules from it, also while the older format is held."""
+    leader.write("ALTER CURRENT GRAPH TYPE ADD {(:Left => {a :: INTEGER} CLOSED), (:Right => {b :: STRING} CLOSED)}")
+    leader.write("ALTER CURRENT GRAPH TYPE DROP {(:Left =>), (:Right =>)}")
 
 
 def test_there_and_back_and_there_under_load(tmp_path, old):
@@ -128,8 +123,7 @@ def test_there_and_back_and_there_under_load(tmp_path, old):
                     with server.driver() as driver, driver.session() as session, session.begin_transaction() as tx:
                         tx.run(f"DROP INDEX {name}").consume()  # both versions must derive the same history
                         tx.run(create + " OPTIONS {indexConfig: {`fulltext.analyzer`: 'english'}}").consume()
-                    if programs is NEW and before < 10:
-                        assert_rules_need_the_format(server)
+                    change_graph_type(server)
                     application.wait_progress()
                     application.check_members()
                 assert cluster.formats() == {f"{before}, held"}

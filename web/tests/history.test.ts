@@ -1,26 +1,16 @@
 // Tests the History view's descriptions of commits, with the page in dist/.
 import { describe, expect, it } from 'vitest';
 import { differences } from '../src/history/differences';
-import { metadataFor, standingUndos } from '../src/history/undos';
+import { standingUndos } from '../src/history/undos';
 import { faults, run, summary } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
-it('marks a statement as an undo only if it is nothing else', () => {
-  expect(metadataFor('call db.undo( 7 )')).toEqual({ undoes: 7n });
-  for (const other of [
-    'CALL db.undo.preview(7)',
-    'USE a CALL db.undo(7)',
-    'CALL db.undo(7) YIELD nodesDeleted CREATE ()',
-  ])
-    expect(metadataFor(other)).toBeUndefined();
-});
-
 it('does not count an undo that was undone', () => {
-  const undos = (...pairs: [number, unknown][]) => [
-    ...standingUndos(pairs.map(([txId, undoes]) => ({ txId, metadata: { undoes } }))),
+  const undos = (...pairs: [number, number][]) => [
+    ...standingUndos(pairs.map(([txId, undoneTxId]) => ({ txId, undoneTxId }))),
   ];
-  expect(undos([9, 8n], [8, 7n], [6, 'text'])).toEqual([[8, 9]]);
-  expect(undos([10, 9n], [9, 8n], [8, 7n])).toEqual([
+  expect(undos([9, 8], [8, 7])).toEqual([[8, 9]]);
+  expect(undos([10, 9], [9, 8], [8, 7])).toEqual([
     [9, 10],
     [7, 8],
   ]);
@@ -146,5 +136,28 @@ describe.skipIf(!ready)('the History page', () => {
     await expect
       .poll(() => at.page.locator('.revisions li > div').allInnerTexts(), patient)
       .toEqual(['doc.hours.open: 0 → 8', 'doc.hours.open: 8 → 0', expect.stringContaining('shop 1')]);
+  });
+
+  it('asks whether the triggers fire for an undo', async () => {
+    await at.ask('CREATE (:Order)');
+    await at.ask(
+      `CALL apoc.trigger.add('bill', 'UNWIND $createdNodes AS n WITH n WHERE n:Order CREATE (:Bill)', {phase: 'after'})`,
+    );
+    await at.ask('MATCH (o:Order) DELETE o');
+    const [[mistake]] = await at.ask('CALL db.history.window() YIELD lastTxId');
+    const name = `Undo commit ${mistake as number}`;
+    await go('History');
+    await at.page.reload();
+    await at.page.getByRole('button', { name: `${name}…` }).click();
+    await at.page.getByText('Brings back 1 node').waitFor();
+    const act = at.page.getByRole('dialog').getByRole('button', { name });
+    await act.click();
+    await at.page.getByText('Choose whether the triggers fire').waitFor();
+    expect(await act.isDisabled()).toBe(true);
+    await at.page.getByLabel('Skip them').check();
+    expect(await faults(at.page)).toEqual([]);
+    await act.click();
+    await at.page.getByRole('dialog').waitFor({ state: 'hidden' });
+    expect(await at.ask('CALL db.history() YIELD undoneTxId, triggersSkipped RETURN * LIMIT 1')).toEqual([[true, mistake]]);
   });
 });

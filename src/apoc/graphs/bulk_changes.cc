@@ -115,6 +115,8 @@ Rows delete_nodes(const ProcedureCall& call) {
 }
 
 void drop_schema(QueryContext& context) {
+  if (std::ranges::any_of(context.view().catalog().constraints(), &graph::ConstraintDefinition::dependent))
+    rows_of(context, "CYPHER 25 ALTER CURRENT GRAPH TYPE SET {}", {}, QueryType::kSchema);
   for (const char* kind : {"CONSTRAINT", "INDEX"}) {
     for (const Row& row : rows_of(context, fmt::format("SHOW {} YIELD name, type WHERE type <> 'LOOKUP'", kind)))
       rows_of(context, fmt::format("DROP {} {}", kind, graph::quoted_name(row[0].as_string())), {}, QueryType::kSchema);
@@ -125,9 +127,10 @@ Rows truncate_graph(const ProcedureCall& call) {
   require_unrestricted(call.query.view());
   const ApocConfig config(call.arguments[0]);
   const int64_t batch_size = config.integer("batchSize", 10'000);
+  // First, so that a refusal leaves the data, and so that no rule stands in the way of a batch.
+  if (config.flag("dropSchema", false)) unwrap(call.batches->run([&] { drop_schema(call.query); }));
   total_or_failure(iterate(call, "MATCH ()-[r]->() RETURN r", "DELETE r", batch_size));
   total_or_failure(iterate(call, "MATCH (n) RETURN n", "DETACH DELETE n", batch_size));
-  if (config.flag("dropSchema", false)) unwrap(call.batches->run([&] { drop_schema(call.query); }));
   return make_rows({});
 }
 

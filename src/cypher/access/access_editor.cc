@@ -368,8 +368,6 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   const bool deny = privileges.front().deny;
   require(PrivilegeAction::kAssignPrivilege, deny ? "DENY" : "GRANT");
   refuse_immutable(privileges.front());
-  if (privileges.front().action == PrivilegeAction::kReadHistory)
-    require_format(context_, graph::kFormatWithHistoryPrivilege, "READ HISTORY");
   const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);

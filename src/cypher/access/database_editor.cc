@@ -169,11 +169,9 @@ void DatabaseEditor::create(const std::string& name, graph::DatabaseOptions opti
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
   if (before) {
-    const graph::Denials denials = graph::denials_of(view(), before->name);
     graph::Dropping dropping = dropping_now(context_);
-    dropping.spares_snapshots = true;
+    dropping.is_replaced = true;
     graph::erase_database(writer(), *before, &dropping, [this] { context_.check(); });
-    unwrap(graph::inherit_denials(writer(), denials, before->name, before->name));
   }
   add({.name = before ? before->name : name, .options = std::move(options)});
 }
@@ -207,36 +205,36 @@ void DatabaseEditor::create_copy(const std::string& name,
   const std::optional<DatabaseRecord> before = graph::find_database(view(), name);
   if (!may_create(before, name, if_there)) return;
   if (before) require_complete(*before);
-  graph::DatabaseOptions options = before ? before->options : graph::DatabaseOptions();
-  set_options(&options);
-  if (copy->root)
-    return copy_at_once(*copy->root, {.name = before ? before->name : name, .options = std::move(options)},
-                        before.has_value());
-  copy->target =
-      create_unfinished(before ? before->name + std::string(graph::kCopyingSuffix) : name, std::move(options));
-}
-
-void DatabaseEditor::copy_at_once(graph::DatabaseNo source, DatabaseRecord copy, bool replaces) {
-  const std::optional<graph::KeptGraph> kept = graph::kept_graph(view(), source);
-  const std::optional<DatabaseRecord> original = graph::database_by_number(view(), kept ? kept->owner : source);
+  const std::optional<graph::KeptGraph> kept = graph::kept_graph(view(), copy->source);
+  const std::optional<DatabaseRecord> original = graph::database_by_number(view(), kept ? kept->owner : copy->source);
   if (!original || (kept && kept->kind != graph::KeptGraph::Kind::kSnapshot))
     throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
-  unwrap(graph::check_family_size(view(), source));
-  const graph::GraphView committed(view().version().in(source));
-  if (copy.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
-  const graph::DatabaseNo number =
-      create_unfinished(replaces ? copy.name + std::string(graph::kCopyingSuffix) : copy.name, copy.options);
-  unwrap(writer().copy_graph(source, number));
+  const graph::GraphView committed(view().version().in(copy->source));
+  const auto description = std::make_shared<graph::DatabaseDescription>(graph::DatabaseDescription::of_copy(
+      copy->past != nullptr ? *copy->past : committed, before ? before->options : graph::DatabaseOptions(),
+      graph::denials_for_copy(view(), original->name), original->name));
+  set_options(&description->options);
+  const graph::DatabaseNo target =
+      create_unfinished(before ? before->name + std::string(graph::kCopyingSuffix) : name, description->options);
+  if (copy->past == nullptr) return copy_at_once(committed, target, before ? before->name : name, *description);
+  copy->target = target;
+  copy->description = description;
+}
+
+void DatabaseEditor::copy_at_once(const graph::GraphView& source, graph::DatabaseNo target, const std::string& name,
+                                  const graph::DatabaseDescription& description) {
+  unwrap(graph::check_family_size(view(), source.database()));
+  if (description.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
+  unwrap(writer().copy_graph(source.database(), target));
   // The shared pages of a graph that has ever had nodes may still hold deleted values.
-  const bool shares_values = !graph::holds_no_values(committed) || committed.meta().next_node_block != 0;
+  const bool shares_values = !graph::holds_no_values(source) || source.meta().next_node_block != 0;
   graph::KeptChanges(writer()).put_origin(
-      number, shares_values ? graph::origin_of(view(), source) : graph::fresh_origin(view()));
-  unwrap(graph::inherit_denials(writer(), graph::denials_for_copy(view(), original->name), original->name, copy.name));
-  const DatabaseRecord unfinished = graph::database_by_number(view(), number).value();
-  copy.created_ms = copy.started_ms = unfinished.created_ms;
-  unwrap(replaces ? graph::swap_in(writer(), unfinished, copy, committed, dropping_now(context_))
-                  : graph::open_with_content(writer(), unfinished, committed));
-  warn_of_cut_copy(context_, committed);
+      target, shares_values ? graph::origin_of(view(), source.database()) : graph::fresh_origin(view()));
+  const DatabaseRecord unfinished = graph::database_by_number(view(), target).value();
+  DatabaseRecord opened = unfinished;
+  opened.name = name;
+  unwrap(graph::finish_database(writer(), unfinished, opened, description, source, dropping_now(context_)));
+  warn_of_cut_copy(context_, source);
 }
 
 void DatabaseEditor::erase(const DatabaseRecord& database, bool destroy) {

@@ -10,6 +10,7 @@
 
 #include "cypher/access/access_editor.h"
 #include "graph/access/database_records.h"
+#include "graph/write/databases/database_description.h"
 #include "graph/write/databases/kept_changes.h"
 
 namespace graft::cypher {
@@ -70,7 +71,8 @@ class DatabaseEditor {
   void put_alias_properties(const std::string& alias, const graph::Value& properties);
   graph::DatabaseNo add(graph::DatabaseRecord database);
   void erase(const graph::DatabaseRecord& database, bool destroy = false);
-  void copy_at_once(graph::DatabaseNo source, graph::DatabaseRecord copy, bool replaces);
+  void copy_at_once(const graph::GraphView& source, graph::DatabaseNo target, const std::string& name,
+                    const graph::DatabaseDescription& description);
   std::optional<graph::KeptGraph> find_dropped(const std::string& name, const std::optional<std::string>& id) const;
 
   QueryContext& context_;

@@ -30,7 +30,7 @@ class CommittedBatches final : public ProcedureBatches {
 
   bool commits() const override { return true; }
 
-  Status run(const std::function<void()>& work, graph::TxId undone_tx) override {
+  Status run(const std::function<void()>& work) override {
     const BatchRunner::Work in = [&](graph::GraphMutations& transaction) {
       const absl::Cleanup leave = [this] {
         context_.set_ground(own_);
@@ -41,7 +41,6 @@ class CommittedBatches final : public ProcedureBatches {
       unwrap(transaction.check_before_triggers());
     };
     std::unique_ptr<BatchTransaction> batch = runner_.begin();
-    batch->undone_tx = undone_tx;
     Status status = outcome_of_batch([&] { in(batch->graph()); });
     if (status.ok()) status = runner_.commit(std::move(batch), in);
     if (!status.ok() && ends_statement(status.error().code)) {
@@ -66,7 +65,7 @@ class SavepointBatches final : public ProcedureBatches {
 
   bool commits() const override { return false; }
 
-  Status run(const std::function<void()>& work, graph::TxId) override {
+  Status run(const std::function<void()>& work) override {
     graph::GraphMutations& transaction = context_.writer();
     const graph::GraphMutations::Savepoint savepoint = transaction.savepoint();
     Status status = outcome_of_batch(work);

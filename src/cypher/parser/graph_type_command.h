@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cypher/parser/ast.h"
+#include "graph/catalog/shape_rules.h"
 
 namespace graft::cypher {
 
@@ -18,7 +19,9 @@ struct ElementType {
   struct Property {
     std::string type;  // without NOT NULL; empty: any
     bool is_required = false;
-    bool operator==(const Property&) const = default;
+    bool operator==(const Property& other) const {
+      return is_required == other.is_required && graph::same_property_type(type, other.type);
+    }
   };
   std::set<std::string> implied_labels;
   std::string source_label, target_label;  // empty: any node

@@ -83,9 +83,11 @@ void turn_for_reductions(PlanPathSearch* search) {
 }
 
 PathSelection selection_of(const PathPattern& path) {
-  const bool groups = selects_groups(path);
-  return {.kind = groups ? PathSelection::kShortestGroups : PathSelection::kShortest,
-          .round_trips = !is_path_function(path)};
+  // shortestPath() finds no cycle between two variables that happen to hold the same node. One variable asks for it.
+  const std::string& first = path.parts.front()->node->variable;
+  const bool asks_for_cycle = !first.empty() && first == path.parts.back()->node->variable;
+  return {.kind = selects_groups(path) ? PathSelection::kShortestGroups : PathSelection::kShortest,
+          .round_trips = !is_path_function(path) || asks_for_cycle};
 }
 
 bool reads_only(const GraphPredicate& p, const SlotSet& bound, const SlotSet& more) {

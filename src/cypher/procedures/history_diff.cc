@@ -95,7 +95,7 @@ class RevisionRows final : public ProcedureRows {
             revision.difference.before,
             revision.difference.after,
             shown ? Value::string(author.authenticated_user()) : Value(),
-            tx_or_null(author.batch.undone_tx)};
+            tx_or_null(author.undone_tx())};
     return true;
   }
 

@@ -13,8 +13,16 @@ using graph::UndoStep;
 using graph::Value;
 
 // Reads the commits twice: first for the conflicting changes, then for all other changes.
-class UndoPreviewRows : public ProcedureRows {
+class UndoPreviewRows final : public ProcedureRows {
  public:
+  UndoPreviewRows(const ProcedureCall& call, UndoForm form)
+      : view_(whole_graph(call)),
+        request_(undo_request(call, form)),
+        memory_bytes_(call.query.options().memory_budget_bytes),
+        shows_states_(call.yielded == nullptr || (*call.yielded)[kNow] || (*call.yielded)[kThen]) {
+    begin_pass();
+  }
+
   bool next(Row* row) override {
     graph::Event event;
     while (next_event(&event))
@@ -22,24 +30,19 @@ class UndoPreviewRows : public ProcedureRows {
     return false;
   }
 
- protected:
-  explicit UndoPreviewRows(const ProcedureCall& call)
-      : view_(whole_graph(call)),
-        shows_states_(call.yielded == nullptr || (*call.yielded)[kNow] || (*call.yielded)[kThen]) {}
-
-  virtual void begin_pass() = 0;
-  virtual std::optional<UndoStep> next_step() = 0;  // nullopt ends the pass
-
-  const graph::GraphView view_;
-
  private:
   static constexpr size_t kNow = 3, kThen = 4;  // columns
+
+  void begin_pass() {
+    undo_ = std::make_unique<graph::SelectionUndo>(view_, request_.selected, graph::SelectionUndo::Purpose::kPreview,
+                                                   request_.on_conflict, memory_bytes_);
+  }
 
   bool next_event(graph::Event* event) {
     while (!step_ || !events_ || !unwrap(step_->plan.next(&*events_, event))) {
       step_.reset();
       events_.reset();
-      step_ = next_step();
+      if (undo_->next_commit() != 0) step_ = unwrap(undo_->plan(view_));
       if (!step_) {
         if (!std::exchange(lists_conflicts_, false)) return false;
         begin_pass();
@@ -87,51 +90,14 @@ class UndoPreviewRows : public ProcedureRows {
     return {std::move(now), graph::state_value(view_.catalog_data(), view_.database(), event.entity.kind(), state)};
   }
 
+  const graph::GraphView view_;
+  const UndoRequest request_;
+  const uint64_t memory_bytes_;
   const bool shows_states_;
+  std::unique_ptr<graph::SelectionUndo> undo_;
   std::optional<UndoStep> step_;
   std::optional<graph::EventCursor> events_;  // of step_; absent if the step has no row in this pass
   bool lists_conflicts_ = true;               // the first pass
-};
-
-class CommitPreviewRows final : public UndoPreviewRows {
- public:
-  explicit CommitPreviewRows(const ProcedureCall& call)
-      : UndoPreviewRows(call),
-        only_{unwrap(graph::UndoPlan::make(view_, static_cast<graph::TxId>(call.arguments[0].as_integer()),
-                                           history_time_us(call))),
-              {}} {
-    only_.verdict = unwrap(only_.plan.judge(false));
-  }
-
- private:
-  void begin_pass() override { is_taken_ = false; }
-  std::optional<UndoStep> next_step() override {
-    return std::exchange(is_taken_, true) ? std::nullopt : std::optional(only_);
-  }
-
-  UndoStep only_;
-  bool is_taken_ = false;
-};
-
-class SelectionPreviewRows final : public UndoPreviewRows {
- public:
-  SelectionPreviewRows(const ProcedureCall& call, UndoRequest request)
-      : UndoPreviewRows(call), request_(std::move(request)), memory_bytes_(call.query.options().memory_budget_bytes) {
-    begin_pass();
-  }
-
- private:
-  void begin_pass() override {
-    undo_ = std::make_unique<graph::SelectionUndo>(view_, request_.selected, graph::SelectionUndo::Purpose::kPreview,
-                                                   request_.on_conflict, memory_bytes_);
-  }
-  std::optional<UndoStep> next_step() override {
-    return undo_->next_commit() == 0 ? std::nullopt : unwrap(undo_->plan(view_));
-  }
-
-  const UndoRequest request_;
-  const uint64_t memory_bytes_;
-  std::unique_ptr<graph::SelectionUndo> undo_;
 };
 
 }  // namespace
@@ -140,23 +106,18 @@ void add_undo_previews(ProcedureRegistry& registry) {
   std::vector<ProcedureOutput> outputs = {
       {"action", "STRING"}, {"entity", "STRING"},    {"elementId", "STRING"},     {"now", "MAP?"},
       {"then", "MAP?"},     {"conflict", "STRING?"}, {"conflictTxId", "INTEGER?"}};
-  registry.add_reading("db.undo.preview", {{"txId", "INTEGER", {}}}, outputs,
-                       "What db.undo would do to each node and relationship, conflicts first. Changes nothing.",
-                       [](const ProcedureCall& call) { return std::make_unique<CommitPreviewRows>(call); });
+  const auto add = [&](UndoForm form, const char* description) {
+    registry.add_reading(undo_procedure_name(form) + ".preview", undo_inputs(form), outputs, description,
+                         [form](const ProcedureCall& call) { return std::make_unique<UndoPreviewRows>(call, form); });
+  };
+  add(UndoForm::kCommit, "What db.undo would do to each node and relationship, conflicts first. Changes nothing.");
   outputs.push_back({"txId", "INTEGER"});
-  registry.add_reading("db.undo.statement.preview", {{"txId", "INTEGER", {}}}, outputs,
-                       "What db.undo.statement would do in each batch that is left, conflicts first. Changes nothing.",
-                       [](const ProcedureCall& call) {
-                         return std::make_unique<SelectionPreviewRows>(call, request_for_statement(call));
-                       });
+  add(UndoForm::kStatement,
+      "What db.undo.statement would do in each batch that is left, conflicts first. Changes nothing.");
   outputs.push_back({"outcome", "STRING"});
-  registry.add_reading("db.undo.commits.preview", selection_inputs(), outputs,
-                       "What db.undo.commits would do in each commit that is left, conflicts first. `outcome` concerns "
-                       "the whole commit, "
-                       "and is undo, fail, skip or split. Changes nothing.",
-                       [](const ProcedureCall& call) {
-                         return std::make_unique<SelectionPreviewRows>(call, request_for_commits(call));
-                       });
+  add(UndoForm::kSelection,
+      "What db.undo.commits would do in each commit that is left, conflicts first. `outcome` concerns the whole "
+      "commit, and is undo, fail, skip or split. Changes nothing.");
 }
 
 }  // namespace graft::cypher

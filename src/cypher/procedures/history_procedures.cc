@@ -48,7 +48,8 @@ class CommitRows final : public ProcedureRows {
     row->push_back(Value::boolean(!summary.schema_changes.empty()));
     row->push_back(shown ? Value::string(author.authenticated_user()) : Value());
     row->push_back(tx_or_null(author.batch.statement_id(commit.tx)));
-    row->push_back(tx_or_null(author.batch.undone_tx));
+    row->push_back(tx_or_null(author.undone_tx()));
+    row->push_back(Value::boolean(std::ranges::any_of(author.undos, &graph::UndoNote::skips_triggers)));
     return true;
   }
 
@@ -86,11 +87,12 @@ void add_history_procedures(ProcedureRegistry& registry) {
   commit.push_back({"authenticatedUser", "STRING?"});
   commit.push_back({"statementId", "INTEGER?"});
   commit.push_back({"undoneTxId", "INTEGER?"});
+  commit.push_back({"triggersSkipped", "BOOLEAN"});
   registry.add_reading(
       "db.history", {{"before", "INTEGER?", Value()}}, std::move(commit),
       "The commits that can be undone, newest first; with `before`, only those with lower txIds. The batches of a "
-      "statement have the txId of the first batch as their statementId. undoneTxId is the commit that a commit of "
-      "db.undo.commits or db.undo.statement has reversed.",
+      "statement have the txId of the first batch as their statementId. undoneTxId is the commit that an undo has "
+      "reversed, or the first of several. triggersSkipped says that the undo has fired no `after` trigger.",
       [](const ProcedureCall& call) { return std::make_unique<CommitRows>(call); });
   registry.add_reading("db.history.window", {},
                        {{"earliestTxId", "INTEGER"},

@@ -36,7 +36,7 @@ inline const graph::GraphView& unrestricted_graph(const ProcedureCall& call) {
 // For all that shows old values. An undo does so too, even in a transaction that is then rolled back.
 inline const graph::GraphView& whole_graph(const ProcedureCall& call) {
   const graph::GraphView& view = unrestricted_graph(call);
-  if (call.caller.rights != nullptr) unwrap(call.caller.rights->check_history(view));
+  if (call.caller.rights != nullptr) unwrap(call.caller.rights->check_history());
   return view;
 }
 

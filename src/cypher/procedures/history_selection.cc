@@ -13,6 +13,8 @@
 #include "graph/history/event_values.h"
 #include "graph/history/moment.h"
 #include "graph/history/time_limit.h"
+#include "graph/value/cypher_text.h"
+#include "graph/write/maintenance/expiry.h"
 
 namespace graft::cypher {
 namespace {
@@ -103,21 +105,28 @@ void encode_canonically(const Value& value, std::string* out) {
   }
 }
 
-// A copy of the database has its receipts, but other commits, so the id includes the database.
-graph::ReceiptId end_receipt_id(const graph::GraphView& view, const Value& selection) {
+// A copy of the database has its receipts, but other commits, so the hash includes the database.
+Sum128 hash_of_selection(const graph::GraphView& view, const Value& selection) {
   std::string bytes = fmt::format("undo in database {}", view.database());
   encode_canonically(selection, &bytes);
-  return std::bit_cast<graph::ReceiptId>(hash128(bytes));
+  return hash128(bytes);
 }
 
 // A receipt expires one idempotencyWindow after its time. That time is set ahead, so that the receipt outlasts the
 // records that the undo protects.
-uint64_t end_receipt_time_ms(const ProcedureCall& call) {
+uint64_t end_receipt_time_ms(const ProcedureCall& call, const graph::DatabaseOptions& options) {
   constexpr uint64_t kLongestSeconds = uint64_t{100} * 365 * 86'400;
-  const graph::DatabaseRecord database =
-      graph::database_of(call.query.view().unrecorded()).value_or(graph::DatabaseRecord());
   return history_time_us(call) / 1000 +
-         2 * std::min(graph::history_options(database.options).keep_seconds, kLongestSeconds) * 1000;
+         2 * std::min(graph::history_options(options).keep_seconds, kLongestSeconds) * 1000;
+}
+
+AfterTriggers triggers_option(const Value& options) {
+  const Value* given = options.find("afterTriggers");
+  if (given == nullptr || given->is_null()) return AfterTriggers::kNotChosen;
+  const std::string_view name = given->type() == ValueType::kString ? given->as_string() : "";
+  if (name == "fire") return AfterTriggers::kFire;
+  if (name == "skip") return AfterTriggers::kSkip;
+  throw_error(ErrorCode::kArgument, "The option afterTriggers must be 'fire' or 'skip'.");
 }
 
 graph::OnConflict conflict_option(const Value& options) {
@@ -153,39 +162,79 @@ CommitSelection parse_selection(const ProcedureCall& call, const graph::HistoryS
   return selection;
 }
 
+CommitSelection selection_of(const ProcedureCall& call, UndoForm form, const graph::HistoryState& window) {
+  if (form == UndoForm::kSelection) return parse_selection(call, window);
+  const auto tx = static_cast<graph::TxId>(call.arguments[0].as_integer());
+  if (form == UndoForm::kStatement) return {.statement = tx};
+  CommitSelection one{.tx_ids = std::vector{tx}, .repeats_undos = true};
+  if (call.caller.transaction != nullptr) one.uncommitted_undos = call.caller.transaction->undos();
+  return one;
+}
+
+// What the undo of an expiry brings back would expire again at once.
+void leave_out_expiry(CommitSelection* selection) {
+  selection->match_author = [match = std::move(selection->match_author)](const graph::CommitAuthor& author) {
+    using enum CommitSelection::Match;
+    const CommitSelection::Match result = match ? match(author) : kYes;
+    return result == kYes && graph::is_expiry_author(author) ? kLeftOut : result;
+  };
+}
+
+void refuse_empty_selection(const ProcedureCall& call, UndoForm form, const graph::SelectedCommits& selected,
+                            const std::string& database) {
+  if (selected.count != 0) return;
+  if (!selected.left_out.empty()) {
+    throw_error(ErrorCode::kProcedureCallFailed,
+                fmt::format("Nothing was undone. Commit {} has deleted expired data, which would expire again at once. "
+                            "First run ALTER DATABASE {} SET OPTION expiry 'PAUSED'.",
+                            selected.left_out.front(), graph::cypher_name(database)));
+  }
+  if (form != UndoForm::kCommit) return;
+  const int64_t tx = call.arguments[0].as_integer();
+  throw_error(ErrorCode::kArgument,
+              fmt::format("Commit {} changed only indexes, constraints or schemas, which an undo leaves alone: create "
+                          "or drop them by their own commands. The database AT {} shows them as they were.",
+                          tx, tx - 1));
+}
+
 }  // namespace
 
-UndoRequest request_for_commits(const ProcedureCall& call) {
+UndoRequest undo_request(const ProcedureCall& call, UndoForm form) {
   const graph::GraphView& view = whole_graph(call);
+  const graph::DatabaseRecord database = graph::database_of(view.unrecorded()).value_or(graph::DatabaseRecord());
   const graph::HistoryState window = graph::readable_history(view, history_time_us(call));
-  UndoRequest request;
-  request.on_conflict = conflict_option(call.arguments[1]);
-  CommitSelection selection = parse_selection(call, window);
+  UndoRequest request{.on_conflict = conflict_option(call.arguments[1]),
+                      .after_triggers = triggers_option(call.arguments[1])};
+  CommitSelection selection = selection_of(call, form, window);
+  if (graph::expiry_runs(view.unrecorded())) leave_out_expiry(&selection);
+
+  const Sum128 hash = hash_of_selection(view, call.arguments[0]);
+  uint64_t fixed_ms = end_receipt_time_ms(call, database.options);
   if (!selection.statement && !selection.tx_ids) {
-    const graph::ReceiptId id = end_receipt_id(view, call.arguments[0]);
+    const auto id = std::bit_cast<graph::ReceiptId>(hash);
     if (const auto stored = graph::ReceiptReader(view.reader(), view.meta()).find(id)) {
       selection.fixed_end = ByteReader(stored->content).varint();
+      fixed_ms = stored->time_ms;
     } else {
-      ByteWriter(&request.end_receipt.emplace(id, end_receipt_time_ms(call)).content).varint(window.last_tx);
+      ByteWriter(&request.end_receipt.emplace(id, fixed_ms).content).varint(window.last_tx);
     }
   }
   request.selected = unwrap(graph::select_commits(view.reader(), window, selection));
+  refuse_empty_selection(call, form, request.selected, database.name);
+  fixed_ms += database.options.expiry.idempotency_window_ms.value_or(graph::ExpiryOptions::kUsualWindowMs);
+  request.hold = {hash.low | 1, request.selected.start, 1000 * fixed_ms};
   return request;
 }
 
-UndoRequest request_for_statement(const ProcedureCall& call) {
-  const graph::GraphView& view = whole_graph(call);
-  CommitSelection selection;
-  selection.statement = static_cast<graph::TxId>(call.arguments[0].as_integer());
-  UndoRequest request;
-  request.selected =
-      unwrap(graph::select_commits(view.reader(), graph::readable_history(view, history_time_us(call)), selection));
-  return request;
+std::string undo_procedure_name(UndoForm form) {
+  return form == UndoForm::kCommit ? "db.undo" : form == UndoForm::kStatement ? "db.undo.statement" : "db.undo.commits";
 }
 
-std::vector<ProcedureInput> selection_inputs() {
+std::vector<ProcedureInput> undo_inputs(UndoForm form) {
+  if (form != UndoForm::kSelection)
+    return {{"txId", "INTEGER", {}}, {"options", "MAP", Value::map({}), {"afterTriggers"}}};
   return {{"selection", "MAP", {}, {"after", "until", "user", "metadata", "statement", "txIds"}},
-          {"options", "MAP", Value::map({}), {"onConflict"}}};
+          {"options", "MAP", Value::map({}), {"onConflict", "afterTriggers"}}};
 }
 
 }  // namespace graft::cypher

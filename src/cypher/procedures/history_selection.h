@@ -1,6 +1,6 @@
 #pragma once
 
-// The arguments of db.undo.commits, db.undo.statement and their previews.
+// The arguments of db.undo, db.undo.statement, db.undo.commits and their previews.
 
 #include <optional>
 
@@ -9,18 +9,24 @@
 
 namespace graft::cypher {
 
+// What the first argument of a procedure selects.
+enum class UndoForm : uint8_t { kCommit, kStatement, kSelection };
+enum class AfterTriggers : uint8_t { kNotChosen, kFire, kSkip };
+
 struct UndoRequest {
   graph::SelectedCommits selected;
   graph::OnConflict on_conflict = graph::OnConflict::kFail;
+  AfterTriggers after_triggers = AfterTriggers::kNotChosen;
   // Records where the selection ends, so that a repeated call selects no newer commits. The first commit of the undo
   // stores it. Absent if the selection cannot grow.
   std::optional<graph::Receipt> end_receipt;
+  graph::HistoryHold hold;  // for as long as that receipt lasts
 };
 
-// Both check the user's privileges, and select in the statement's view. They throw QueryError.
-UndoRequest request_for_commits(const ProcedureCall& call);    // the arguments are those of selection_inputs()
-UndoRequest request_for_statement(const ProcedureCall& call);  // the argument is a txId
+// Checks the user's privileges, and selects in the statement's view. Throws QueryError.
+UndoRequest undo_request(const ProcedureCall& call, UndoForm form);
 
-std::vector<ProcedureInput> selection_inputs();
+std::string undo_procedure_name(UndoForm form);
+std::vector<ProcedureInput> undo_inputs(UndoForm form);
 
 }  // namespace graft::cypher

@@ -10,6 +10,8 @@
 #include "cypher/procedures/history_rows.h"
 #include "cypher/procedures/history_selection.h"
 #include "cypher/procedures/history_time.h"
+#include "cypher/runtime/nested_statement.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/history/history_writer.h"
 #include "graph/value/cypher_text.h"
 
@@ -28,13 +30,65 @@ Row undone_counts(const graph::EventCounts& undone) {
                              kRelationshipCreated});
 }
 
-// Runs `reverse`, which undoes commit `tx` in the statement's current transaction.
-void as_undo(QueryContext& query, graph::TxId tx, absl::FunctionRef<void()> reverse) {
+bool trigger_may_write(QueryContext& query, const graph::StoredStatement& trigger) {
+  try {
+    return query.options().nested->may_write(query, trigger.text);
+  } catch (const QueryError&) {  // the trigger may be mended, and then gets the commits that it has not processed
+    return true;
+  }
+}
+
+// A trigger that bills each new order must not fire for a restored one, but a trigger that counts orders has to. So
+// only the caller can decide. Returns whether the undo has to be hidden from the triggers.
+bool skips_triggers(const ProcedureCall& call, UndoForm form, AfterTriggers choice) {
+  graph::CatalogData::StoredStatements triggers = call.query.view().catalog_data().stored_statements();
+  std::erase_if(triggers, [](const graph::StoredStatementPtr& stored) {
+    return stored->occasion != graph::StoredStatement::Occasion::kAfterCommit ||
+           stored->state == graph::StoredStatement::State::kStopped;
+  });
+  if (triggers.empty() || choice == AfterTriggers::kFire) return false;
+  if (choice == AfterTriggers::kSkip) {
+    if (call.caller.rights != nullptr && !call.caller.rights->administers_database()) {
+      throw_error(
+          ErrorCode::kForbidden,
+          "Only a user who may stop a trigger can skip it. That needs the role admin or ALL DATABASE PRIVILEGES "
+          "on the database, which " +
+              call.caller.rights->description() + " lacks.");
+    }
+    require_format(call.query, graph::kFormatWithHeldHistory, "The option {afterTriggers: 'skip'}");
+    return true;
+  }
+  if (std::ranges::none_of(triggers, [&](const auto& trigger) { return trigger_may_write(call.query, *trigger); }))
+    return false;
+  const auto call_with = [&](const char* chosen) {
+    graph::Map options = call.arguments[1].as_map();
+    std::erase_if(options, [](const auto& option) { return option.first == "afterTriggers"; });
+    options.emplace_back("afterTriggers", Value::string(chosen));
+    return fmt::format("CALL {}({}, {})", undo_procedure_name(form),
+                       graph::cypher_literal(call.arguments[0], graph::Quotes::kSingle),
+                       graph::cypher_literal(Value::map(std::move(options)), graph::Quotes::kSingle));
+  };
+  throw_error(ErrorCode::kProcedureCallFailed,
+              fmt::format("The undo was refused, because an `after` trigger could write for it. If the triggers keep "
+                          "derived data, such as a count, let them fire:\n{}\nIf they must not act again, such as by "
+                          "billing a restored order, skip them:\n{}",
+                          call_with("fire"), call_with("skip")));
+}
+
+// Takes the step in the statement's current transaction.
+void apply_step(const ProcedureCall& call, UndoForm form, const UndoRequest& request, const UndoStep& step) {
+  if (step.outcome == UndoStep::Outcome::kFail)
+    throw_error(ErrorCode::kProcedureCallFailed, step.verdict.conflict->message);
+  if (step.outcome == UndoStep::Outcome::kSkip || step.verdict.counts == graph::EventCounts{}) return;
+  QueryContext& query = call.query;
   graph::GraphMutations& transaction = query.writer();
+  const graph::TxId tx = step.plan.tx();
+  const graph::UndoNote note{tx, step.outcome == UndoStep::Outcome::kSplit, form != UndoForm::kCommit,
+                             skips_triggers(call, form, request.after_triggers)};
   try {
     const size_t position = transaction.change_position();
-    reverse();
-    transaction.mark_as_undo(position);
+    unwrap(step.plan.apply(step.verdict, transaction, query.options().change_bytes));
+    transaction.mark_as_undo(position, note);
   } catch (const QueryError& error) {
     if (error.code != ErrorCode::kQueryMemory || transaction.is_huge()) throw;
     // The usual remedy for a lack of memory is batches, but one undo cannot be split.
@@ -59,14 +113,14 @@ std::string advice_to_keep_history(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
-  const auto tx = static_cast<graph::TxId>(call.arguments[0].as_integer());
+  const UndoRequest request = undo_request(call, UndoForm::kCommit);
   try {
-    graph::EventCounts undone{};
-    as_undo(call.query, tx, [&] {
-      graph::UndoPlan plan = unwrap(graph::UndoPlan::make(whole_graph(call), tx, history_time_us(call)));
-      undone = unwrap(plan.apply(call.query.writer(), call.query.options().change_bytes));
-    });
-    return make_rows({undone_counts(undone)});
+    SelectionUndo undo(whole_graph(call), request.selected, SelectionUndo::Purpose::kPreview, request.on_conflict,
+                       call.query.options().memory_budget_bytes);
+    GRAFT_CHECK(undo.next_commit() != 0);
+    const UndoStep step = *unwrap(undo.plan(whole_graph(call)));
+    apply_step(call, UndoForm::kCommit, request, step);
+    return make_rows({undone_counts(step.verdict.counts)});
   } catch (QueryError& error) {
     if (error.code == ErrorCode::kConstraintViolation || error.code == ErrorCode::kProcedureCallFailed)
       error.message += advice_to_keep_history(call);
@@ -74,13 +128,13 @@ std::unique_ptr<ProcedureRows> undo_commit(const ProcedureCall& call) {
   }
 }
 
-void require_own_transaction(const ProcedureCall& call, std::string_view procedure) {
+void require_own_transaction(const ProcedureCall& call, UndoForm form) {
   whole_graph(call);  // a missing privilege is the more basic error
   if (call.batches->commits()) return;
   throw_error({ErrorCode::kTransactionStartFailed,
                fmt::format("{} commits batch by batch, so it needs an implicit transaction of its own, such as that of "
                            "session.run(). Call it outside of subqueries, and before the statement's other writes.",
-                           procedure),
+                           undo_procedure_name(form)),
                ErrorDetail::kNeedsAutocommit});
 }
 
@@ -104,8 +158,9 @@ struct UndoReport {
 
 class SelectionUndoRun {
  public:
-  SelectionUndoRun(const ProcedureCall& call, const UndoRequest& request)
+  SelectionUndoRun(const ProcedureCall& call, UndoForm form, const UndoRequest& request)
       : call_(call),
+        form_(form),
         request_(request),
         start_(whole_graph(call)),
         undo_(start_, request.selected, SelectionUndo::Purpose::kUndo, request.on_conflict, memory_bytes()) {}
@@ -113,14 +168,19 @@ class SelectionUndoRun {
   UndoReport run() && {
     require_ended(call_, request_.selected);
     if (request_.selected.pending.empty()) return {};
+    skips_triggers(call_, form_, request_.after_triggers);  // fails before the first commit, if at all
     // The undo may be refused, and the commit that then removes the cause must not end the window.
-    unwrap(call_.batches->run([&] { call_.query.writer().protect_history(); }));
+    unwrap(call_.batches->run([&] {
+      call_.query.writer().protect_history();
+      call_.query.writer().hold_history(request_.hold);
+    }));
     if (request_.on_conflict == graph::OnConflict::kFail) refuse_foreseen_conflicts();
     try {
       while (const graph::TxId tx = undo_.next_commit()) undo_one(tx);
     } catch (const QueryError& error) {
       throw_error(with_progress(error.error()));
     }
+    if (report_.skipped.empty() && report_.split.empty()) release_history();
     return std::move(report_);
   }
 
@@ -133,6 +193,10 @@ class SelectionUndoRun {
 
   uint64_t memory_bytes() const { return call_.query.options().memory_budget_bytes; }
 
+  void release_history() const {
+    unwrap(call_.batches->run([&] { call_.query.writer().hold_history({.holder = request_.hold.holder}); }));
+  }
+
   void refuse_foreseen_conflicts() const {
     const graph::SelectedCommits& selected = request_.selected;
     SelectionUndo preview(start_, selected, SelectionUndo::Purpose::kPreview, request_.on_conflict, memory_bytes());
@@ -144,6 +208,8 @@ class SelectionUndoRun {
         listed += step->verdict.conflict->message + '\n';
     }
     if (conflicts == 0) return;
+    const bool has_begun = selected.pending.size() != selected.count || !selected.splits.empty();
+    if (!has_begun) release_history();
     const std::string selection =
         selected.statement_id == 0 ? "the selection" : fmt::format("{{statement: {}}}", selected.statement_id);
     Error error{ErrorCode::kProcedureCallFailed,
@@ -157,20 +223,15 @@ class SelectionUndoRun {
   }
 
   // Runs in the batch's transaction, and again if that transaction meets a concurrent write.
-  Attempt attempt(graph::TxId tx) {
-    Attempt made;
+  Attempt attempt() {
+    // Each batch uses the user's current privileges, so whole_graph() checks them again.
+    const std::optional<UndoStep> step = unwrap(undo_.plan(whole_graph(call_)));
+    if (!step) return {};
+    apply_step(call_, form_, request_, *step);
+    Attempt made{step->outcome};
+    if (step->verdict.conflict) made.conflict = step->verdict.conflict->message;
+    if (step->outcome != UndoStep::Outcome::kSkip) made.counts = step->verdict.counts;
     graph::GraphMutations& transaction = call_.query.writer();
-    as_undo(call_.query, tx, [&] {
-      // Each batch uses the user's current privileges, so whole_graph() checks them again.
-      const std::optional<UndoStep> step = unwrap(undo_.plan(whole_graph(call_)));
-      if (!step) return;
-      made.outcome = step->outcome;
-      if (step->verdict.conflict) made.conflict = step->verdict.conflict->message;
-      if (made.outcome == UndoStep::Outcome::kFail) throw_error(ErrorCode::kProcedureCallFailed, made.conflict);
-      if (made.outcome == UndoStep::Outcome::kSkip) return;
-      unwrap(step->plan.apply(step->verdict, transaction, call_.query.options().change_bytes));
-      made.counts = step->verdict.counts;
-    });
     const std::optional<graph::Receipt>& receipt = request_.end_receipt;
     if (receipt && !has_committed() && made.counts != graph::EventCounts{} && !transaction.receipt(receipt->id))
       unwrap(transaction.add_receipt(*receipt));
@@ -180,7 +241,7 @@ class SelectionUndoRun {
   void undo_one(graph::TxId tx) {
     call_.query.check();
     Attempt made;
-    if (const Status status = call_.batches->run([&] { made = attempt(tx); }, tx); !status.ok()) {
+    if (const Status status = call_.batches->run([&] { made = attempt(); }); !status.ok()) {
       Error error = status.error();
       if (error.code != ErrorCode::kConstraintViolation) throw_error(error);
       error.message = fmt::format("Commit {} cannot be undone: {}", tx, error.message);
@@ -204,7 +265,7 @@ class SelectionUndoRun {
     if (!error.message.ends_with('.') && !error.message.ends_with(')')) error.message += '.';
     error.message += fmt::format(" Commits undone so far: {} of {}.",
                                  selected.count - selected.pending.size() + passed_, selected.count);
-    if (!report_.split.empty()) {  // a later call cannot tell that these were not undone as a whole
+    if (!report_.split.empty()) {
       error.message += fmt::format(" Commits split by this call: {}.",
                                    abbreviated(graph::to_text(Value::list(report_.split)), 2000));
     }
@@ -214,6 +275,7 @@ class SelectionUndoRun {
   }
 
   const ProcedureCall& call_;
+  const UndoForm form_;
   const UndoRequest& request_;
   const graph::GraphView start_;
   SelectionUndo undo_;
@@ -221,28 +283,22 @@ class SelectionUndoRun {
   uint64_t passed_ = 0;  // the commits that this call has reversed as a whole, or has found reversed
 };
 
-Row totals_row(const UndoRequest& request, const UndoReport& report) {
+std::unique_ptr<ProcedureRows> undo_in_batches(const ProcedureCall& call, UndoForm form) {
+  require_own_transaction(call, form);
+  const UndoRequest request = undo_request(call, form);
+  const graph::SelectedCommits& selected = request.selected;
+  UndoReport report = SelectionUndoRun(call, form, request).run();
   Row row = undone_counts(report.counts);
-  row.insert(row.begin(), {history_number(request.selected.count), history_number(report.undone)});
-  return row;
-}
-
-std::unique_ptr<ProcedureRows> undo_statement(const ProcedureCall& call) {
-  require_own_transaction(call, "db.undo.statement");
-  const UndoRequest request = request_for_statement(call);
-  return make_rows({totals_row(request, SelectionUndoRun(call, request).run())});
-}
-
-std::unique_ptr<ProcedureRows> undo_commits(const ProcedureCall& call) {
-  require_own_transaction(call, "db.undo.commits");
-  const UndoRequest request = request_for_commits(call);
-  UndoReport report = SelectionUndoRun(call, request).run();
-  graph::List schema_changes;
-  for (const graph::TxId tx : request.selected.schema_changes) schema_changes.push_back(history_number(tx));
-  Row row = totals_row(request, report);
-  for (graph::List* list : {&report.skipped, &report.split, &report.conflicts, &schema_changes})
+  row.insert(row.begin(), {history_number(selected.count), history_number(report.undone)});
+  if (form == UndoForm::kStatement) return make_rows({std::move(row)});
+  const auto list_of = [](const std::vector<graph::TxId>& commits) {
+    graph::List list;
+    for (const graph::TxId tx : commits) list.push_back(history_number(tx));
+    return Value::list(std::move(list));
+  };
+  for (graph::List* list : {&report.skipped, &report.split, &report.conflicts})
     row.push_back(Value::list(std::move(*list)));
-  row.push_back(history_number(request.selected.newer));
+  row.insert(row.end(), {list_of(selected.schema_changes), history_number(selected.newer), list_of(selected.left_out)});
   return make_rows({std::move(row)});
 }
 
@@ -255,7 +311,7 @@ std::vector<ProcedureOutput> undo_outputs(std::vector<ProcedureOutput> first) {
 
 void add_undo_procedures(ProcedureRegistry& registry) {
   registry.add({.name = "db.undo",
-                .inputs = {{"txId", "INTEGER", {}}},
+                .inputs = undo_inputs(UndoForm::kCommit),
                 .outputs = undo_outputs({}),
                 .mode = ProcedureMode::kWrite,
                 .takes_long = true,
@@ -263,22 +319,23 @@ void add_undo_procedures(ProcedureRegistry& registry) {
                                "is in the way.",
                 .call = undo_commit});
   registry.add({.name = "db.undo.statement",
-                .inputs = {{"txId", "INTEGER", {}}},
+                .inputs = undo_inputs(UndoForm::kStatement),
                 .outputs = undo_outputs(integer_outputs({}, {"batches", "batchesUndone"})),
                 .mode = ProcedureMode::kWrite,
                 .takes_long = true,
                 .runs_batches = true,
                 .description = "Undoes all batches of the statement that made this commit, like db.undo.commits with "
                                "{statement: txId}.",
-                .call = undo_statement});
+                .call = [](const ProcedureCall& call) { return undo_in_batches(call, UndoForm::kStatement); }});
   std::vector<ProcedureOutput> outputs = undo_outputs(integer_outputs({}, {"commits", "commitsUndone"}));
   outputs.insert(outputs.end(), {{"skipped", "LIST<INTEGER>"},
                                  {"split", "LIST<INTEGER>"},
                                  {"conflicts", "LIST<STRING>"},
                                  {"schemaChanges", "LIST<INTEGER>"},
-                                 {"newerCommits", "INTEGER"}});
+                                 {"newerCommits", "INTEGER"},
+                                 {"expiries", "LIST<INTEGER>"}});
   registry.add({.name = "db.undo.commits",
-                .inputs = selection_inputs(),
+                .inputs = undo_inputs(UndoForm::kSelection),
                 .outputs = std::move(outputs),
                 .mode = ProcedureMode::kWrite,
                 .takes_long = true,
@@ -287,8 +344,9 @@ void add_undo_procedures(ProcedureRegistry& registry) {
                                "continues. `commits` counts the whole selection, and the following counts cover only "
                                "this call. `conflicts` has the reasons for the first 100 commits in `skipped` and "
                                "`split`. The schema stays as the commits in `schemaChanges` have left it. "
-                               "`newerCommits` came after the first call, and are not selected.",
-                .call = undo_commits});
+                               "`newerCommits` came after the first call, and are not selected. The commits in "
+                               "`expiries` have deleted expired data, and are left out unless expiry is paused.",
+                .call = [](const ProcedureCall& call) { return undo_in_batches(call, UndoForm::kSelection); }});
   add_undo_previews(registry);
 }
 

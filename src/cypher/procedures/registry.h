@@ -61,8 +61,8 @@ class ProcedureBatches {
   // Otherwise the batches are parts of the caller's transaction, and what is still being read sees their changes.
   virtual bool commits() const = 0;
   // Runs `work`, perhaps more than once, with the batch as the context's transaction. Error: the batch had no effect.
-  // Throws the errors that end the statement. The history records that a committed batch has reversed `undone_tx`.
-  virtual Status run(const std::function<void()>& work, graph::TxId undone_tx = 0) = 0;
+  // Throws the errors that end the statement.
+  virtual Status run(const std::function<void()>& work) = 0;
 };
 
 // Resources available to a call. Throws QueryError.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "cypher/access/database_editor.h"
@@ -78,7 +77,10 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
   const graph::Origin origin = restored_origin(call.arguments[3]);
   graph::KeptChanges(call.query.writer())
       .put_origin(number, graph::holds_no_values(content) ? graph::fresh_origin(view) : origin);
-  unwrap(graph::swap_in(call.query.writer(), *unfinished, database, content, dropping_now(call.query)));
+  // The tool calls dbms.graph.inheritDenials in the same transaction.
+  const auto description = graph::DatabaseDescription::of_copy(content, database.options, {}, "");
+  unwrap(graph::finish_database(call.query.writer(), *unfinished, database, description, content,
+                                dropping_now(call.query)));
   return {{graph::Value::string(database.name)}};
 }
 
@@ -90,25 +92,25 @@ std::vector<std::vector<graph::Value>> cancel_restore(const ProcedureCall& call)
 
 std::unique_ptr<ProcedureRows> inherit_given_denials(const ProcedureCall& call) {
   require_privilege(call.query, graph::PrivilegeAction::kAssignPrivilege, "DENY");
-  std::string bytes;
-  const bool is_base64 = absl::Base64Unescape(std::string(call.arguments[0].as_string()), &bytes);
-  std::optional<graph::Denials> denials = graph::decode_denials(bytes);
-  if (!is_base64 || !denials) throw_error(ErrorCode::kArgument, "The denials are not as Graft's tools write them.");
   const graph::GraphView& view = call.query.view();
-  for (graph::Denial& denial : std::exchange(*denials, {})) {
-    denial.privilege.immutable = false;  // no user may make an immutable one
-    for (const std::string& role : graph::possible_names_of_role(view, denial.role))
-      denials->push_back({role, denial.privilege});
-  }
-  const std::string name(call.arguments[1].as_string()), source(call.arguments[2].as_string());
+  const std::string name(call.arguments[1].as_string());
   const std::optional<graph::DatabaseRecord> target =
       name.empty() ? graph::database_by_number(view, call.caller.database) : graph::find_database(view, name);
   if (!target) throw_error(graph::no_such_database(name));
-  if (!source.empty()) {
-    std::ranges::move(graph::denials_for_copy(view, source), std::back_inserter(*denials));
-    std::ranges::move(graph::denials_for_copy_of_dropped(view, source), std::back_inserter(*denials));
+  unwrap(graph::check_complete(*target));
+  graph::DatabaseDescription description(target->options, nullptr, {}, std::string(call.arguments[2].as_string()));
+  if (!description.set_denials_from_text(call.arguments[0].as_string()))
+    throw_error(ErrorCode::kArgument, "The denials are not as Graft's tools write them.");
+  graph::Denials& denials = description.denials;
+  for (const graph::Denial& denial : std::exchange(denials, {})) {
+    for (const std::string& role : graph::possible_names_of_role(view, denial.role))
+      denials.push_back({role, denial.privilege});
   }
-  unwrap(graph::inherit_denials(call.query.writer(), *denials, source, target->name));
+  if (!description.source.empty()) {
+    denials.append_range(graph::denials_for_copy(view, description.source));
+    denials.append_range(graph::denials_for_copy_of_dropped(view, description.source));
+  }
+  unwrap(graph::open_database(call.query.writer(), *target, description));
   return make_rows({});
 }
 

@@ -161,7 +161,7 @@ std::unique_ptr<ProcedureRows> drop_snapshot(const ProcedureCall& call) {
 }
 
 std::unique_ptr<ProcedureRows> restore_in_place(const ProcedureCall& call) {
-  if (call.caller.rights != nullptr) unwrap(call.caller.rights->check_history(call.query.view()));
+  if (call.caller.rights != nullptr) unwrap(call.caller.rights->check_history());
   const KeptGraph snapshot = known_snapshot(call, snapshot_owner(call, "db.snapshot.restore"));
   require_first_change(call, "db.snapshot.restore");
   const auto definitions = call.query.view().catalog_data().stored_statements();

@@ -29,6 +29,7 @@
 
 namespace graft::graph {
 class AccessRights;
+struct DatabaseDescription;
 struct DeletedEntities;
 struct DeletedEntity;
 class MadeEntities;
@@ -88,8 +89,7 @@ class BatchTransaction {
   bool repeatable = false;  // false: the writes of clauses outside the subquery
   // Instead of a commit, the caller reserves the whole database for the transaction that is begun next.
   bool asks_for_reservation = false;
-  graph::TxId undone_tx = 0;  // see graph::BatchOrigin
-  size_t heap_before = 0;     // the statement's memory when the batch began; for BatchRunner
+  size_t heap_before = 0;  // the statement's memory when the batch began; for BatchRunner
 };
 class BatchTransactions {
  public:
@@ -149,9 +149,13 @@ struct ChangeWait {
 
 // Connects CREATE DATABASE ... AS COPY OF with the server, which fills the new database.
 struct DatabaseCopy {
-  // Set by the server if the source is a root of its own, which the command then copies at once.
-  std::optional<graph::DatabaseNo> root;
-  std::optional<graph::DatabaseNo> target;  // otherwise set by the command, unless it creates nothing
+  // Set by the server. The command copies a database or a snapshot at once. For a past state of `source`, it only
+  // creates an unfinished database, which the server fills.
+  graph::DatabaseNo source = 0;
+  std::shared_ptr<const graph::GraphView> past;
+  // Set by the command if it has created an unfinished database.
+  std::optional<graph::DatabaseNo> target;
+  std::shared_ptr<const graph::DatabaseDescription> description;
 };
 
 // What a statement may take.

@@ -34,6 +34,7 @@ class NestedStatements {
   virtual std::unique_ptr<NestedStatement> start_nested(QueryContext& context, std::string_view text,
                                                         graph::Map parameters, QueryType allowed) = 0;
   virtual std::shared_ptr<const PreparedQuery> prepare_nested(QueryContext& context, std::string_view text) = 0;
+  virtual bool may_write(QueryContext& context, std::string_view text) = 0;
   // Plans and starts a read with a context of its own, on any graph. `view` must outlive the execution.
   struct Part {
     std::shared_ptr<const PreparedQuery> query;

@@ -58,7 +58,7 @@ class Vectors : public ::testing::Test {
   void create_index(int dimensions, const char* similarity) {
     run("CREATE VECTOR INDEX v FOR (n:A) ON (n.v) WITH [n.part] OPTIONS {indexConfig: {`vector.dimensions`: " +
         std::to_string(dimensions) + ", `vector.similarity_function`: '" + similarity + "'}}");
-    index_ = db_.view().catalog().indexes().back().id;
+    index_ = db_.view().catalog().indexes().rbegin()->id;
   }
   QueryAnswer run(const std::string& text, const Parameters& parameters = {}) {
     auto answer = db_.run(text, parameters);
@@ -245,11 +245,11 @@ TEST_F(ManyVectors, ARestartReadsTheFileAndSaysHowFarItIs) {
   fill(8);
   restart();
   const graph::GraphView view = db_.view();
-  EXPECT_EQ(indexes_->built_percent(view, view.catalog().indexes().back()), 0);
+  EXPECT_EQ(indexes_->built_percent(view, *view.catalog().indexes().rbegin()), 0);
   indexes_->wake();
   runner_.run(1);  // too little to build it
   EXPECT_EQ(indexed(index_), kCount);
-  EXPECT_EQ(indexes_->built_percent(view, view.catalog().indexes().back()), 100);
+  EXPECT_EQ(indexes_->built_percent(view, *view.catalog().indexes().rbegin()), 100);
   EXPECT_GE(recall(8, 20, 10), 0.98);
 }
 
@@ -359,7 +359,7 @@ TEST_F(Vectors, AFullDiskOnlyPutsOffTheFile) {
 
 TEST_F(Vectors, AnIndexWithoutDimensionsHoldsTheMostCommonOnes) {
   run("CREATE VECTOR INDEX v FOR (n:A) ON (n.v)");
-  index_ = db_.view().catalog().indexes().back().id;
+  index_ = db_.view().catalog().indexes().rbegin()->id;
   create(3, 2);
   create(500, 4);
   build();
@@ -481,7 +481,7 @@ TEST_F(Vectors, TheExtremesOfEveryOptionWork) {
     run(std::string("CREATE VECTOR INDEX v FOR (n:A) ON (n.v) OPTIONS {indexConfig: {`vector.dimensions`: 2, ") +
         options + "}}");
     build();
-    EXPECT_EQ(indexed(db_.view().catalog().indexes().back().id), 1400u);
+    EXPECT_EQ(indexed(db_.view().catalog().indexes().rbegin()->id), 1400u);
     EXPECT_EQ(search(random_vector(2), 5).size(), 5u);
     EXPECT_EQ(search(random_vector(2), INT32_MAX).size(), 1400u);
     run("DROP INDEX v");

@@ -438,6 +438,7 @@ Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
   if (language_ == LanguageVersion::kCypher25 && e->function->cypher25) e->function = e->function->cypher25.get();
   e->function = procedures_.overload(e->function, e->children.size());
   const FunctionInfo& f = *e->function;
+  if (procedures_.dialect() == Dialect::kUnset && f.built_in && f.name == "substring") out_.needs_dialect = true;
   if (f.reaches_graph()) out_.effects.add({Effect::kReadsGraph});
   if (!f.is_scalar() && !f.aggregating) fail("Invalid call of '" + f.name + "'. " + f.description, e->position);
   const int count = static_cast<int>(e->children.size());

@@ -35,6 +35,7 @@ struct Analysis {
   std::vector<std::pair<UsedDatabase, bool>> graph_names;  // the answers of IsOwnGraph, on which the plan depends
   std::vector<GivenName> searched_indexes;                 // see Effect::kSearchesText; without names that are computed
   std::set<std::string> library_functions;                 // the called functions that are not Cypher's own
+  bool needs_dialect = false;                              // see PreparedQuery
   // The calls of procedures with a database_input: their effects, and the database that the first call names.
   Effects addressed_effects;
   std::optional<UsedDatabase> addressed_database;

@@ -6,12 +6,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
 #include <cstdlib>
 #include <fstream>
 
 #include <absl/strings/str_split.h>
-#include <fmt/format.h>
 
 #include "env/host.h"
 #include "env/subnet.h"
@@ -44,22 +42,17 @@ std::string listed_ip(const std::string& endpoint) {
 
 }  // namespace
 
-std::vector<std::string> local_subnets() {
-  std::vector<std::string> subnets;
+std::vector<std::string> local_addresses() {
+  std::vector<std::string> addresses;
   ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return subnets;
+  if (::getifaddrs(&all) != 0) return addresses;
   for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
-    if (each->ifa_addr == nullptr || each->ifa_netmask == nullptr) continue;
-    const int family = each->ifa_addr->sa_family;
-    if (family != AF_INET && family != AF_INET6) continue;
-    int length = 0;
-    for (const unsigned char byte : bytes_of_address(each->ifa_netmask, family)) length += std::popcount(byte);
-    if (length != 0)
-      subnets.push_back(
-          fmt::format("{}/{}", text_of_address(bytes_of_address(each->ifa_addr, family).data(), family), length));
+    const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
+    if (family == AF_INET || family == AF_INET6)
+      addresses.push_back(text_of_address(bytes_of_address(each->ifa_addr, family).data(), family));
   }
   ::freeifaddrs(all);
-  return subnets;
+  return addresses;
 }
 
 bool is_own_account(std::string_view peer, std::span<const uint16_t> ports) {

@@ -10,8 +10,8 @@
 
 namespace graft::env {
 
-// The subnets of all interfaces, as env/subnet.h writes them.
-std::vector<std::string> local_subnets();
+// The addresses of all interfaces.
+std::vector<std::string> local_addresses();
 
 // Whether a connection over loopback from `peer` ("address:port") to one of `ports` belongs to this process's user or
 // to root. Also true if the system does not list its sockets.

@@ -197,8 +197,7 @@ class ClientStream final : public Connection, public std::enable_shared_from_thi
   }
 
   void upgrade() {
-    const auto header = [this](const char* name) { return std::string(parser_->get()[name]); };
-    headers_ = {header("Origin"), header("Host"), header("X-Forwarded-For")};
+    headers_ = WebHeaders::of(parser_->get());
     const Status allowed = check_origin_(headers_.origin, headers_.host);
     if (!allowed.ok()) return answer("403 Forbidden", allowed.error().message + "\n");
     state_ = State::kWebSocket;

@@ -1,6 +1,5 @@
 #include "graph/access/access_rights.h"
 #include "graph/access/denials.h"
-#include "graph/read/stored_format.h"
 #include "graph/value/cypher_text.h"
 
 #include <algorithm>
@@ -325,9 +324,8 @@ Status AccessRights::check_access() const {
 }
 
 // The role admin is older than the privilege, so neither its record nor the record of a copy of it has a grant.
-Status AccessRights::check_history(const GraphView& records) const {
-  if (unlimited_ || allows(kReadHistory) || !may_write_format(records.unrecorded(), kFormatWithHistoryPrivilege))
-    return {};
+Status AccessRights::check_history() const {
+  if (unlimited_ || allows(kReadHistory)) return {};
   if (is_denied(kReadHistory, {})) return forbidden(on_graph("Reading the past", "denied"));
   if (std::ranges::count(roles_, kAdminRole) != 0 || is_administrator()) return {};
   return forbidden(fmt::format("{} An administrator can allow it: GRANT READ HISTORY ON DATABASE {} TO role.",

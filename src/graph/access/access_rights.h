@@ -77,8 +77,8 @@ class AccessRights {
   Status check_schema(PrivilegeAction action) const;    // kCreateIndex ... kDropConstraint
   Status check_new_name(PrivilegeAction action) const;  // kCreateLabel, kCreateType, kCreatePropertyKey
   Status check_access() const;                          // to the database at all
-  // Past states, snapshots and undo. Everybody may use them until the format of `records` allows the GRANT.
-  Status check_history(const GraphView& records) const;
+  // Past states, snapshots and undo.
+  Status check_history() const;
 
   // "user 'joe' with roles [PUBLIC, reader]"
   std::string description() const;

@@ -46,7 +46,7 @@ enum class PrivilegeAction : uint8_t {
   kTerminateTransaction = 48,
   kTransactionManagement = 49,
   kAllOnDatabase = 50,
-  kReadHistory = 51,  // from kFormatWithHistoryPrivilege on
+  kReadHistory = 51,
   // On the DBMS
   kExecuteProcedure = 96,
   kExecuteBoostedProcedure = 97,
@@ -91,7 +91,6 @@ enum class PrivilegeAction : uint8_t {
   kImpersonate = 134,
 };
 
-inline constexpr uint8_t kFormatWithHistoryPrivilege = 10;
 // The limits of one role.
 inline constexpr size_t kMaxPrivileges = 10'000, kMaxPrivilegeBytes = size_t{1} << 20;
 

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,7 +30,7 @@ struct IndexDefinition {
   std::string options;  // encoded map
 };
 
-// The numbers are stored. The kinds from kImpliedLabel on need kFormatWithShapeRules (shape_rules.h).
+// The numbers are stored.
 enum class ConstraintKind : uint8_t {
   kUnique,
   kKey,
@@ -52,6 +53,9 @@ struct RuleShape {
   uint64_t min = 0, max = UINT64_MAX;
   std::string variable, condition;                             // Cypher as it was written, and its name for the entity
   std::vector<std::pair<LabelId, PropertyKeyId>> shared_keys;  // sorted
+  // All closed rules of a graph type have the same shared keys, so only one rule stores them, and each has their hash.
+  // 0: the rule stores its own. SchemaLookup::shared_keys finds them in both cases.
+  uint64_t shared_keys_hash = 0;
   bool operator==(const RuleShape&) const = default;
 };
 
@@ -116,6 +120,24 @@ struct SchemaTask {
   bool operator==(const SchemaTask&) const = default;
 };
 
+// The order of a catalog's definitions: indexes by id, constraints by name, and schemas by their label or type.
+struct CatalogOrder {
+  using is_transparent = void;
+  using SchemaKey = std::pair<EntityKind, uint32_t>;
+  static IndexId key(const IndexDefinition& index) { return index.id; }
+  static IndexId key(IndexId id) { return id; }
+  static std::string_view key(const ConstraintDefinition& constraint) { return constraint.name; }
+  static std::string_view key(std::string_view name) { return name; }
+  static SchemaKey key(const LabelSchema& schema) { return {schema.entity, schema.label_or_type}; }
+  static SchemaKey key(SchemaKey token) { return token; }
+  bool operator()(const auto& a, const auto& b) const { return key(a) < key(b); }
+};
+
+// A transaction changes its catalog in place. A reference to a definition stays valid even if the transaction removes
+// that definition, but an iterator does not.
+template <class T>
+using Definitions = std::set<T, CatalogOrder>;
+
 // Names, indexes, constraints and schemas of one version. Immutable; shared between versions until one changes it.
 class Catalog {
  public:
@@ -130,8 +152,8 @@ class Catalog {
   virtual std::vector<std::string> labels() const = 0;  // sorted
   virtual std::vector<std::string> types() const = 0;
   virtual std::vector<std::string> property_keys() const = 0;
-  virtual const std::vector<IndexDefinition>& indexes() const = 0;
-  virtual const std::vector<ConstraintDefinition>& constraints() const = 0;
+  virtual const Definitions<IndexDefinition>& indexes() const = 0;
+  virtual const Definitions<ConstraintDefinition>& constraints() const = 0;
   virtual const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const = 0;
   // Parts of indexes(), in its order. Their cost does not depend on how many others there are.
   virtual const IndexDefinition* index(std::string_view name) const = 0;

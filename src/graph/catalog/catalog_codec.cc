@@ -10,7 +10,8 @@ namespace graft::graph {
 namespace {
 
 constexpr uint8_t kCatalogFormat = 2;
-constexpr uint8_t kValidatingFlag = 1, kDependentFlag = 2, kShapeFollowsFlag = 4;  // of a constraint
+// The flags of a constraint.
+constexpr uint8_t kValidatingFlag = 1, kDependentFlag = 2, kShapeFollowsFlag = 4, kHashFollowsFlag = 8;
 
 void encode_numbers(const std::vector<uint32_t>& numbers, ByteWriter* out) {
   out->varint(numbers.size());
@@ -123,10 +124,12 @@ void encode_constraint(const ConstraintDefinition& c, ByteWriter* out) {
   encode_numbers(c.keys, out);
   out->bytes(c.property_type);
   out->varint(c.backing_index);
-  const bool has_shape = needs_format_of_shape_rules(c);
+  const bool has_shape = is_shape_rule(c.kind) || c.dependent || !c.proof.id.empty();
+  const bool has_hash = c.shape.shared_keys_hash != 0;
   out->u8(static_cast<uint8_t>((c.validating ? kValidatingFlag : 0) | (c.dependent ? kDependentFlag : 0) |
-                               (has_shape ? kShapeFollowsFlag : 0)));
+                               (has_shape ? kShapeFollowsFlag : 0) | (has_hash ? kHashFollowsFlag : 0)));
   if (has_shape) encode_shape_and_proof(c, out);
+  if (has_hash) out->u64(c.shape.shared_keys_hash);
 }
 
 ConstraintDefinition decode_constraint(ByteReader* in) {
@@ -142,6 +145,7 @@ ConstraintDefinition decode_constraint(ByteReader* in) {
   c.validating = (flags & kValidatingFlag) != 0;
   c.dependent = (flags & kDependentFlag) != 0;
   if ((flags & kShapeFollowsFlag) != 0) decode_shape_and_proof(in, &c);
+  if ((flags & kHashFollowsFlag) != 0) c.shape.shared_keys_hash = in->u64();
   if (requires_label(c.kind) && c.shape.tokens.size() != 1) in->fail();
   return c;
 }
@@ -210,9 +214,12 @@ Result<std::shared_ptr<CatalogData>> CatalogData::decode(std::string_view bytes)
   decode_tokens(&in, uint32_t{1} << 30, &catalog->labels_);
   decode_tokens(&in, uint32_t{1} << 30, &catalog->types_);
   decode_tokens(&in, kMaxPropertyKeys, &catalog->keys_);
-  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->indexes_.push_back(decode_index(&in));
-  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->constraints_.push_back(decode_constraint(&in));
-  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n) catalog->schemas_.push_back(decode_schema(&in));
+  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n)
+    catalog->indexes_.insert(catalog->indexes_.end(), decode_index(&in));
+  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n)
+    catalog->constraints_.insert(catalog->constraints_.end(), decode_constraint(&in));
+  for (uint64_t n = in.varint(); n > 0 && in.ok(); --n)
+    catalog->schemas_.insert(catalog->schemas_.end(), decode_schema(&in));
   while (in.ok() && !in.done()) catalog->stored_.push_back(decode_stored_statement(&in));
   if (!in.ok()) return Error{ErrorCode::kCorruption, "catalog: malformed"};
   return catalog;

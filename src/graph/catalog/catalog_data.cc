@@ -83,31 +83,64 @@ uint64_t CatalogData::version() const {
 }
 
 const SchemaLookup& CatalogData::make_lookup() const {
-  auto made = std::make_unique<const SchemaLookup>(*this);
-  const SchemaLookup* other = nullptr;  // another thread's
+  auto made = std::make_unique<SchemaLookup>(*this);
+  SchemaLookup* other = nullptr;  // another thread's
   return lookup_.compare_exchange_strong(other, made.get()) ? *made.release() : *other;
 }
 
-void CatalogData::touch_schema() {
+template <class T>
+void CatalogData::add_to(Definitions<T>* all, T definition) {
+  const auto [added, is_new] = all->insert(std::move(definition));
+  GRAFT_CHECK(is_new);
+  if (SchemaLookup* const lookup = lookup_.load()) lookup->update(*added, SchemaLookup::kAdded);
+}
+
+template <class T>
+std::shared_ptr<const void> CatalogData::remove_from(Definitions<T>* all, const T& definition) {
+  const auto found = all->find(definition);
+  GRAFT_CHECK(found != all->end());
+  if (SchemaLookup* const lookup = lookup_.load()) lookup->update(*found, SchemaLookup::kRemoved);
+  return std::make_shared<typename Definitions<T>::node_type>(all->extract(found));
+}
+
+static auto key_of_statement(const StoredStatementPtr& statement) { return std::tie(statement->kind, statement->name); }
+
+void CatalogData::add(CatalogEntry entry) {
   touch();
-  delete lookup_.exchange(nullptr);
+  if (auto* index = std::get_if<IndexDefinition>(&entry)) return add_to(&indexes_, std::move(*index));
+  if (auto* rule = std::get_if<ConstraintDefinition>(&entry)) return add_to(&constraints_, std::move(*rule));
+  if (auto* schema = std::get_if<LabelSchema>(&entry)) return add_to(&schemas_, std::move(*schema));
+  const auto& statement = std::get<StoredStatementPtr>(entry);
+  stored_.insert(std::ranges::lower_bound(stored_, key_of_statement(statement), {}, key_of_statement), statement);
+}
+
+std::shared_ptr<const void> CatalogData::remove(const CatalogEntry& entry) {
+  touch();
+  if (const auto* index = std::get_if<IndexDefinition>(&entry)) return remove_from(&indexes_, *index);
+  if (const auto* rule = std::get_if<ConstraintDefinition>(&entry)) return remove_from(&constraints_, *rule);
+  if (const auto* schema = std::get_if<LabelSchema>(&entry)) return remove_from(&schemas_, *schema);
+  const auto key = key_of_statement(std::get<StoredStatementPtr>(entry));
+  const auto found = std::ranges::lower_bound(stored_, key, {}, key_of_statement);
+  GRAFT_CHECK(found != stored_.end() && key_of_statement(*found) == key);
+  StoredStatementPtr removed = *found;
+  stored_.erase(found);
+  return removed;
 }
 
 const LabelSchema* CatalogData::schema(EntityKind entity, uint32_t label_or_type) const {
   return schemas_.empty() ? nullptr : lookup().schema(entity, label_or_type);
 }
 
-// Without the look-up table, which a transaction that creates many indexes would make anew for each.
 const IndexDefinition* CatalogData::index(IndexId id) const {
-  const auto found = std::ranges::lower_bound(indexes_, id, {}, &IndexDefinition::id);
-  return found != indexes_.end() && found->id == id ? &*found : nullptr;
+  const auto found = indexes_.find(id);
+  return found != indexes_.end() ? &*found : nullptr;
 }
 
 const IndexDefinition* CatalogData::index(std::string_view name) const { return lookup().index(name); }
 
 const ConstraintDefinition* CatalogData::constraint(std::string_view name) const {
-  const auto found = std::ranges::lower_bound(constraints_, name, std::less<>(), &ConstraintDefinition::name);
-  return found != constraints_.end() && found->name == name ? &*found : nullptr;
+  const auto found = constraints_.find(name);
+  return found != constraints_.end() ? &*found : nullptr;
 }
 
 std::vector<const IndexDefinition*> CatalogData::indexes_of_kind(IndexKind kind) const {
@@ -120,7 +153,7 @@ std::vector<const IndexDefinition*> CatalogData::indexes_on(EntityKind entity,
   std::vector<const IndexDefinition*> found;
   for (const uint32_t token : labels_or_types)
     for (const IndexDefinition* index : lookup().indexes_on(entity, token)) found.push_back(index);
-  std::ranges::sort(found);
+  std::ranges::sort(found, {}, &IndexDefinition::id);
   found.erase(std::unique(found.begin(), found.end()), found.end());
   return found;
 }
@@ -190,7 +223,9 @@ namespace {
 
 size_t decoded_items(const LabelSets& sets) { return sets.size(); }
 size_t decoded_items(const CatalogData& catalog) {
-  return size_t{catalog.label_tokens().end()} + catalog.type_tokens().end() + catalog.key_tokens().end();
+  constexpr size_t kItemsOfDefinition = 4;  // with its entries in the SchemaLookup
+  return size_t{catalog.label_tokens().end()} + catalog.type_tokens().end() + catalog.key_tokens().end() +
+         kItemsOfDefinition * (catalog.indexes().size() + catalog.constraints().size() + catalog.schemas().size());
 }
 
 // The most recently decoded objects by hash. Equal bytes mean equal objects, so sharing never changes a result.

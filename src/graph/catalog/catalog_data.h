@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "base/checksum.h"
@@ -37,6 +38,9 @@ class TokenTable {
   std::vector<bool> present_;
 };
 
+using CatalogEntry =
+    std::variant<IndexDefinition, ConstraintDefinition, LabelSchema, std::shared_ptr<const StoredStatement>>;
+
 // Changed only by a sole owner: see GraphWriter::edit_catalog.
 class CatalogData final : public Catalog {
  public:
@@ -58,8 +62,8 @@ class CatalogData final : public Catalog {
   std::vector<std::string> labels() const override { return labels_.sorted(); }
   std::vector<std::string> types() const override { return types_.sorted(); }
   std::vector<std::string> property_keys() const override { return keys_.sorted(); }
-  const std::vector<IndexDefinition>& indexes() const override { return indexes_; }
-  const std::vector<ConstraintDefinition>& constraints() const override { return constraints_; }
+  const Definitions<IndexDefinition>& indexes() const override { return indexes_; }
+  const Definitions<ConstraintDefinition>& constraints() const override { return constraints_; }
   const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const override;
   const IndexDefinition* index(std::string_view name) const override;
   std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override;
@@ -69,12 +73,12 @@ class CatalogData final : public Catalog {
   const TokenTable& label_tokens() const { return labels_; }
   const TokenTable& type_tokens() const { return types_; }
   const TokenTable& key_tokens() const { return keys_; }
-  const std::vector<LabelSchema>& schemas() const { return schemas_; }
+  const Definitions<LabelSchema>& schemas() const { return schemas_; }
   using StoredStatements = std::vector<std::shared_ptr<const StoredStatement>>;
   const StoredStatements& stored_statements() const { return stored_; }  // sorted by kind and name
   const IndexDefinition* index(IndexId id) const;
   const ConstraintDefinition* constraint(std::string_view name) const;
-  // Valid until an index, constraint or schema is edited. Any thread.
+  // Its lists are valid until the next add() or remove(). Any thread.
   const SchemaLookup& lookup() const {
     const SchemaLookup* made = lookup_.load(std::memory_order_acquire);
     return made != nullptr ? *made : make_lookup();
@@ -92,23 +96,10 @@ class CatalogData final : public Catalog {
     touch();
     return keys_;
   }
-  StoredStatements& edit_stored_statements() {
-    touch();
-    return stored_;
-  }
-  // Finish the change before the next look-up.
-  std::vector<IndexDefinition>& edit_indexes() {
-    touch_schema();
-    return indexes_;
-  }
-  std::vector<ConstraintDefinition>& edit_constraints() {
-    touch_schema();
-    return constraints_;
-  }
-  std::vector<LabelSchema>& edit_schemas() {
-    touch_schema();
-    return schemas_;
-  }
+  // The catalog must have no entry with the same key.
+  void add(CatalogEntry entry);
+  // Removes the entry that has the same key. References to that entry stay valid as long as the result lives.
+  std::shared_ptr<const void> remove(const CatalogEntry& entry);
 
   bool empty() const;
   std::string encode() const { return encode(true); }
@@ -121,17 +112,20 @@ class CatalogData final : public Catalog {
     hashed_ = false;
     revision_ = next_revision();
   }
-  void touch_schema();
+  template <class T>
+  void add_to(Definitions<T>* all, T definition);
+  template <class T>
+  std::shared_ptr<const void> remove_from(Definitions<T>* all, const T& definition);
   std::string encode(bool with_jobs) const;
   void compute_hashes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(hash_mutex_);
   const SchemaLookup& make_lookup() const;
 
   TokenTable labels_, types_, keys_;
-  std::vector<IndexDefinition> indexes_;
-  std::vector<ConstraintDefinition> constraints_;
-  std::vector<LabelSchema> schemas_;
+  Definitions<IndexDefinition> indexes_;
+  Definitions<ConstraintDefinition> constraints_;
+  Definitions<LabelSchema> schemas_;
   StoredStatements stored_;
-  mutable std::atomic<const SchemaLookup*> lookup_{nullptr};  // owned; made at the first use
+  mutable std::atomic<SchemaLookup*> lookup_{nullptr};  // owned; made at the first use, and then kept up to date
   uint64_t revision_ = next_revision();
   mutable Mutex hash_mutex_;
   mutable bool hashed_ ABSL_GUARDED_BY(hash_mutex_) = false;

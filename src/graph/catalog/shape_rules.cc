@@ -1,10 +1,13 @@
 #include "graph/catalog/shape_rules.h"
 
 #include <algorithm>
+#include <set>
 
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "graph/catalog/schema_lookup.h"
 #include "graph/value/cypher_text.h"
 
 namespace graft::graph {
@@ -29,19 +32,26 @@ std::string degree_text(const Catalog& catalog, const ConstraintDefinition& rule
 
 }  // namespace
 
+bool same_property_type(std::string_view a, std::string_view b) {
+  const auto alternatives = [](std::string_view type) -> std::set<std::string> {
+    return absl::StrSplit(std::string(type), " | ");
+  };
+  return a == b || alternatives(a) == alternatives(b);
+}
+
 bool same_target(const ConstraintDefinition& a, const ConstraintDefinition& b) {
   return a.kind == b.kind && a.entity == b.entity && a.label_or_type == b.label_or_type && a.keys == b.keys &&
          a.shape == b.shape;
 }
 
 bool same_rule(const ConstraintDefinition& a, const ConstraintDefinition& b) {
-  return same_target(a, b) && a.property_type == b.property_type && a.dependent == b.dependent;
+  return same_target(a, b) && same_property_type(a.property_type, b.property_type) && a.dependent == b.dependent;
 }
 
-std::vector<const ConstraintDefinition*> rules_of_proof(const Catalog& catalog, std::string_view id) {
+std::vector<const ConstraintDefinition*> rules_of_proof(const CatalogData& catalog, std::string_view id) {
   std::vector<const ConstraintDefinition*> rules;
-  for (const ConstraintDefinition& c : catalog.constraints())
-    if (awaits_shared_proof(c) && c.proof.id == id) rules.push_back(&c);
+  for (const ConstraintDefinition* rule : catalog.lookup().validating_constraints())
+    if (awaits_shared_proof(*rule) && rule->proof.id == id) rules.push_back(rule);
   return rules;
 }
 

@@ -10,7 +10,9 @@
 
 namespace graft::graph {
 
-inline constexpr uint8_t kFormatWithShapeRules = 10;  // also for dependent constraints and shared proofs
+class CatalogData;
+
+inline constexpr uint8_t kFormatWithSharedKeysHash = 11;  // RuleShape::shared_keys_hash
 
 inline bool is_shape_rule(ConstraintKind kind) { return kind >= ConstraintKind::kImpliedLabel; }
 // Whether the rule's tokens are labels. Otherwise they are relationship types.
@@ -19,10 +21,9 @@ inline bool requires_label(ConstraintKind kind) {
 }
 inline bool needs_index(ConstraintKind kind) { return kind == ConstraintKind::kUnique || kind == ConstraintKind::kKey; }
 inline bool is_minimum(const ConstraintDefinition& c) { return c.kind == ConstraintKind::kDegree && c.shape.min != 0; }
-inline bool needs_format_of_shape_rules(const ConstraintDefinition& c) {
-  return is_shape_rule(c.kind) || c.dependent || !c.proof.id.empty();
-}
 
+// Whether two property types, as texts, allow the same values. The order of a union does not matter.
+bool same_property_type(std::string_view a, std::string_view b);
 // Two constraints with the same target exclude each other. The same rule also has the same property type and role.
 bool same_target(const ConstraintDefinition& a, const ConstraintDefinition& b);
 bool same_rule(const ConstraintDefinition& a, const ConstraintDefinition& b);
@@ -37,7 +38,7 @@ inline const std::string& shown_name(const ConstraintDefinition& c) {
   return c.proof.final_name.empty() ? c.name : c.proof.final_name;
 }
 // The rules that wait for this shared proof, in the catalog's order. They point into the catalog.
-std::vector<const ConstraintDefinition*> rules_of_proof(const Catalog& catalog, std::string_view id);
+std::vector<const ConstraintDefinition*> rules_of_proof(const CatalogData& catalog, std::string_view id);
 
 // "FOR ... REQUIRE ..." as CREATE CONSTRAINT takes it, for the kinds from kCondition on.
 std::string requirement_text(const Catalog& catalog, const ConstraintDefinition& rule);

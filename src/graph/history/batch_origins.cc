@@ -10,9 +10,8 @@ namespace graft::graph {
 Result<RecordedCommit> read_commit(HistoryCursor& history, TxId tx) {
   CommitSummary summary;
   if (!history.seek(tx) || !open_fragment(history.fragment(), &summary)) return damaged_history();
-  RecordedCommit commit{decode_origin(summary.origin, 0).author, summary.events(), !summary.schema_changes.empty()};
-  commit.is_undo = commit.author.batch.undone_tx != 0 || has_undo_mark(summary.origin);
-  return commit;
+  RecordOrigin origin = decode_origin(summary.origin, 0);
+  return RecordedCommit{std::move(origin.author), summary.events(), !summary.schema_changes.empty(), origin.is_undo};
 }
 
 Result<BatchOrigin> BatchOrigins::begin_batch(const storage::PageReader& version) {

@@ -13,7 +13,7 @@ struct RecordedCommit {
   CommitAuthor author;
   uint64_t events = 0;
   bool changed_schema = false;
-  bool is_undo = false;  // of any kind, while BatchOrigin::undone_tx is not set by db.undo
+  bool is_undo = false;  // see RecordOrigin
 };
 // Reads commit `tx`, which must be in the window.
 Result<RecordedCommit> read_commit(HistoryCursor& history, TxId tx);

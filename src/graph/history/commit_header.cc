@@ -8,23 +8,7 @@
 namespace graft::graph {
 namespace {
 
-// Missing fields decode as empty.
-RecordOrigin read_origin(ByteReader& in, uint64_t commit_time_us) {
-  RecordOrigin origin;
-  origin.author.user = in.bytes();
-  origin.author.metadata = in.bytes();
-  origin.member = in.varint();
-  origin.author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
-  origin.author.client = in.bytes();
-  origin.author.server = in.bytes();
-  origin.author.impersonator = in.bytes();
-  origin.author.identity_hash = in.u64();
-  if (!origin.author.impersonator.empty()) origin.author.impersonator_hash = in.u64();
-  origin.author.batch.token = in.u64();
-  origin.author.batch.first_tx = in.varint();
-  origin.author.batch.undone_tx = in.varint();
-  return origin;
-}
+constexpr uint8_t kSplitUndoFlag = 1, kSelectionUndoFlag = 2, kSkipsTriggersFlag = 4;
 
 }  // namespace
 
@@ -36,7 +20,7 @@ HistoryOptions history_options(const DatabaseOptions& options) {
           options.history.bytes.value_or(streams ? 2 * kGigabyte : kGigabyte)};
 }
 
-void encode_header(const CommitHeader& header, bool is_undo, std::string* out) {
+void encode_header(const CommitHeader& header, std::span<const UndoNote> undos, std::string* out) {
   static const CommitAuthor kCluster;
   const CommitAuthor& author = header.author != nullptr ? *header.author : kCluster;
   ByteWriter w(out);
@@ -48,7 +32,7 @@ void encode_header(const CommitHeader& header, bool is_undo, std::string* out) {
   w.bytes(author.user);
   w.bytes(author.metadata);
   const bool has_details = header.options.capture != Enrichment::kOff || !author.impersonator.empty();
-  const bool has_batch = author.batch.token != 0 || is_undo;
+  const bool has_batch = author.batch.token != 0 || !undos.empty();
   const bool has_hashes = !author.impersonator.empty() || author.identity_hash != 0 || has_batch;
   if (!has_details && !has_hashes) return;
   const CommitAuthor& details = has_details ? author : kCluster;
@@ -64,8 +48,14 @@ void encode_header(const CommitHeader& header, bool is_undo, std::string* out) {
   if (!has_batch) return;
   w.u64(author.batch.token);
   w.varint(author.batch.first_tx);
-  w.varint(author.batch.undone_tx);
-  if (is_undo) w.u8(1);
+  w.varint(!undos.empty() && undos.front().by_selection ? undos.front().tx : 0);
+  if (undos.empty()) return;
+  w.u8(1);
+  for (const UndoNote& undo : undos) {
+    w.varint(undo.tx);
+    w.u8(static_cast<uint8_t>((undo.is_split ? kSplitUndoFlag : 0) | (undo.by_selection ? kSelectionUndoFlag : 0) |
+                              (undo.skips_triggers ? kSkipsTriggersFlag : 0)));
+  }
 }
 
 std::optional<DecodedHeader> decode_header(std::string_view bytes) {
@@ -82,15 +72,33 @@ std::optional<DecodedHeader> decode_header(std::string_view bytes) {
   return header;
 }
 
+// Missing fields decode as empty.
 RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
   ByteReader in(bytes);
-  return read_origin(in, commit_time_us);
-}
-
-bool has_undo_mark(std::string_view origin) {
-  ByteReader in(origin);
-  read_origin(in, 0);
-  return in.u8() == 1;
+  RecordOrigin origin;
+  CommitAuthor& author = origin.author;
+  author.user = in.bytes();
+  author.metadata = in.bytes();
+  origin.member = in.varint();
+  author.start_us = commit_time_us - std::min(in.varint(), commit_time_us);
+  author.client = in.bytes();
+  author.server = in.bytes();
+  author.impersonator = in.bytes();
+  author.identity_hash = in.u64();
+  if (!author.impersonator.empty()) author.impersonator_hash = in.u64();
+  author.batch.token = in.u64();
+  author.batch.first_tx = in.varint();
+  const TxId undone_by_selection = in.varint();
+  origin.is_undo = in.u8() == 1 || undone_by_selection != 0;
+  while (in.ok() && !in.done()) {
+    const TxId tx = in.varint();
+    const uint8_t flags = in.u8();
+    author.undos.push_back(
+        {tx, (flags & kSplitUndoFlag) != 0, (flags & kSelectionUndoFlag) != 0, (flags & kSkipsTriggersFlag) != 0});
+  }
+  if (author.undos.empty() && undone_by_selection != 0)
+    author.undos.push_back({.tx = undone_by_selection, .by_selection = true});
+  return origin;
 }
 
 }  // namespace graft::graph

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "graph/access/database_records.h"
 
@@ -28,9 +30,16 @@ HistoryOptions history_options(const DatabaseOptions& options);
 struct BatchOrigin {
   uint64_t token = 0;  // a random number that all batches of the statement share; 0: the commit is not a batch
   TxId first_tx = 0;   // the statement's first commit; 0: this commit is the first
-  TxId undone_tx = 0;  // the batch that db.undo.statement has reversed with this commit, or 0
   // Returns the statement's id for users, which is the txId of its first batch. 0: commit `tx` is not a batch.
   TxId statement_id(TxId tx) const { return token == 0 || first_tx != 0 ? first_tx : tx; }
+};
+
+// Records that a commit has reversed an earlier one.
+struct UndoNote {
+  TxId tx = 0;
+  bool is_split = false;        // conflicting changes of `tx` have stayed
+  bool by_selection = false;    // the commit is one step of the undo of a selection, and has no other changes
+  bool skips_triggers = false;  // no `after` trigger fires for the commit; needs kFormatWithHeldHistory
 };
 
 // The origin of a commit. Without enrichment only the user names, the metadata and `batch` are kept.
@@ -43,6 +52,8 @@ struct CommitAuthor {
   // The checksum64() of the two users' identities (graph::Owner), or 0 if the commit has only their names.
   uint64_t identity_hash = 0, impersonator_hash = 0;
   BatchOrigin batch = {};
+  std::vector<UndoNote> undos = {};  // only in a decoded origin; encode_header() takes them from the transaction
+  TxId undone_tx() const { return undos.empty() ? 0 : undos.front().tx; }
   const std::string& authenticated_user() const { return impersonator.empty() ? user : impersonator; }
 };
 
@@ -52,7 +63,7 @@ struct CommitHeader {
   uint64_t member = 0;                   // the leader
   const CommitAuthor* author = nullptr;  // null for the cluster's own commits
 };
-void encode_header(const CommitHeader& header, bool is_undo, std::string* out);
+void encode_header(const CommitHeader& header, std::span<const UndoNote> undos, std::string* out);
 
 // A decoded CommitHeader. The origin (author and leader) stays encoded, because history records store it verbatim.
 struct DecodedHeader {
@@ -65,11 +76,8 @@ std::optional<DecodedHeader> decode_header(std::string_view bytes);
 struct RecordOrigin {
   CommitAuthor author;
   uint64_t member = 0;
+  bool is_undo = false;  // also for db.undo of version 0.11.0, which left no UndoNote
 };
 RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us);
-
-// From format 10 on, the origin of a commit that contains an undo ends with a mark. The undo of a selection needs it to
-// tell a change that was undone from one that was overwritten with the old value.
-bool has_undo_mark(std::string_view origin);
 
 }  // namespace graft::graph

@@ -65,7 +65,8 @@ CommitSelection::Match match_commit(const CommitSelection& selection, TxId state
   if (tx > selection.until || (selection.tx_ids && !is_listed(tx))) return kNo;
   if (selection.statement && author.batch.statement_id(tx) != statement_id) return kNo;
   const bool is_named = selection.statement || selection.tx_ids;
-  if (author.batch.undone_tx != 0 && (!is_named || is_listed(author.batch.undone_tx))) return kNo;
+  const bool is_step = std::ranges::any_of(author.undos, &UndoNote::by_selection);
+  if (is_step && (!is_named || is_listed(author.undone_tx()))) return kNo;
   return selection.match_author ? selection.match_author(author) : kYes;
 }
 
@@ -102,26 +103,41 @@ Result<SelectedCommits> select_commits(const storage::PageReader& history, const
   if (selection.statement) {
     GRAFT_TRY_ASSIGN(selected.statement_id, statement_id_of(cursor, window, *selection.statement));
   }
-  GRAFT_TRY_ASSIGN(const TxId start, start_of(selection, window, selected.statement_id));
+  GRAFT_TRY_ASSIGN(selected.start, start_of(selection, window, selected.statement_id));
 
-  absl::flat_hash_map<TxId, TxId> undo_of;  // only the undos that have not been undone themselves
-  for (TxId tx = window.last_tx; tx > start; --tx) {
+  struct Reversal {
+    bool is_whole = false;
+    std::vector<TxId> by;
+  };
+  absl::flat_hash_map<TxId, Reversal> reversals;  // only by the undos that stay
+  for (const UndoNote& note : selection.uncommitted_undos) reversals[note.tx].is_whole = true;
+  for (TxId tx = window.last_tx; tx > selected.start; --tx) {
     WorkMeter::steps(8);
     GRAFT_TRY_ASSIGN(const RecordedCommit commit, read_commit(cursor, tx));
-    const auto undo = undo_of.extract(tx);
-    const bool is_undone = !undo.empty();
-    if (is_undone) selected.cancelled.insert({tx, undo.mapped()});
-    else if (commit.author.batch.undone_tx != 0) undo_of.emplace(commit.author.batch.undone_tx, tx);
+    const auto found = reversals.extract(tx);
+    const Reversal reversal = found.empty() ? Reversal() : found.mapped();
+    if (!found.empty()) selected.cancelled.insert(tx);
+    selected.cancelled.insert(reversal.by.begin(), reversal.by.end());
     if (commit.is_undo) selected.undos.insert(tx);
+
     const CommitSelection::Match match = match_commit(selection, selected.statement_id, tx, commit.author);
     if (match == kYes && tx > selected.end) ++selected.newer;
-    if (match == kNo || tx > selected.end) continue;
-    if (match == kHidden) return hidden_author();
-    if (selection.statement) selected.statement_token = commit.author.batch.token;
-    if (commit.changed_schema) selected.schema_changes.push_back(tx);
-    if (commit.events == 0) continue;
-    ++selected.count;
-    if (!is_undone) selected.pending.push_back({tx, commit.events});
+    if (match == kHidden && tx <= selected.end) return hidden_author();
+    if (match == kLeftOut && tx <= selected.end && commit.events != 0 && !reversal.is_whole)
+      selected.left_out.push_back(tx);
+    const bool is_selected = match == kYes && tx <= selected.end;
+    if (is_selected && selection.statement) selected.statement_token = commit.author.batch.token;
+    if (is_selected && commit.changed_schema) selected.schema_changes.push_back(tx);
+    if (is_selected && commit.events != 0) {
+      ++selected.count;
+      if (!reversal.is_whole || selection.repeats_undos) selected.pending.push_back({tx, commit.events});
+      if (!reversal.is_whole && !found.empty()) selected.splits[tx] = reversal.by;
+    } else if (found.empty()) {
+      for (const UndoNote& note : commit.author.undos) {
+        reversals[note.tx].is_whole |= !note.is_split;
+        reversals[note.tx].by.push_back(tx);
+      }
+    }
   }
 
   if (!selection.statement || selection.after || selected.statement_id > window.base_tx) return selected;

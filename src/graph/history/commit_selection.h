@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
 #include "graph/history/history_table.h"
@@ -15,10 +16,10 @@ namespace graft::graph {
 
 // A commit is selected if it meets all conditions. One of `after`, `statement` and `tx_ids` must give the start.
 //
-// A commit of an undo in batches (BatchOrigin::undone_tx) is selected only by `statement` or `tx_ids`, and never
+// A commit of an undo in batches (UndoNote::by_selection) is selected only by `statement` or `tx_ids`, and never
 // together with the commit that it has reversed. A repeated undo therefore cannot reverse its own work.
 struct CommitSelection {
-  enum class Match : uint8_t { kNo, kYes, kHidden };
+  enum class Match : uint8_t { kNo, kYes, kHidden, kLeftOut };
 
   std::optional<TxId> after;  // must be in the window, or its base
   TxId until = UINT64_MAX;
@@ -27,6 +28,8 @@ struct CommitSelection {
   std::optional<std::vector<TxId>> tx_ids;  // sorted
   // Null accepts every author. kHidden: the user may not know the answer, so the selection is refused.
   std::function<Match(const CommitAuthor&)> match_author;
+  std::span<const UndoNote> uncommitted_undos;  // of the selecting transaction
+  bool repeats_undos = false;  // a commit that has been undone is pending too, so that its conflict is reported
 };
 
 struct SelectedCommits {
@@ -35,9 +38,10 @@ struct SelectedCommits {
     uint64_t events = 0;
   };
 
-  TxId end = 0;                      // no later commit is selected
+  TxId start = 0, end = 0;           // the selection lies in (start, end]
   size_t count = 0;                  // of the commits that changed entities, including those that have been undone
-  std::vector<Commit> pending;       // those that have not been undone, newest first
+  std::vector<Commit> pending;       // those that have not been undone as a whole, newest first
+  std::vector<TxId> left_out;        // see Match::kLeftOut
   std::vector<TxId> schema_changes;  // the commits that changed the schema, which an undo leaves alone
   size_t newer = 0;                  // the commits that only CommitSelection::fixed_end excludes
   TxId statement_id = 0;             // these two are set only for CommitSelection::statement
@@ -45,7 +49,8 @@ struct SelectedCommits {
 
   // These two cover all commits after the selection's start, whether selected or not.
   absl::flat_hash_set<TxId> undos;
-  absl::flat_hash_set<TxId> cancelled;  // each commit that is recorded as undone, and its undo
+  absl::flat_hash_set<TxId> cancelled;  // each commit that is recorded as undone, wholly or in part, and its undos
+  absl::flat_hash_map<TxId, std::vector<TxId>> splits;  // the undos that have reversed a part of a pending commit
 };
 
 // `window` is the readable part of the history. Fails with kArgument if the selection's start or a named commit is

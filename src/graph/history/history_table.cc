@@ -10,7 +10,7 @@ namespace graft::graph {
 HistoryState read_history_state(const storage::PageReader& reader) {
   HistoryState state;
   const storage::PageView page = reader.page(kMetaTable, kHistoryStatePage);
-  if (page.size() == sizeof(state) || page.size() == kMediumHistoryStateBytes || page.size() == kShortHistoryStateBytes)
+  if (page.size() >= kShortHistoryStateBytes && page.size() <= sizeof(state))
     std::memcpy(static_cast<void*>(&state), page.data(), page.size());
   return state;
 }

@@ -41,6 +41,17 @@ constexpr storage::PageNo history_page_no(uint64_t page) { return page & ((1u <<
 
 inline constexpr uint64_t kUnknownTime = UINT64_MAX;
 
+// Keeps the records after a commit for an undo that has begun, whatever the limits of time and size are. Only a purge
+// or an erasure removes them. The hold of several undos ends only with its time.
+struct HistoryHold {
+  static constexpr uint64_t kSeveral = 0;
+  uint64_t holder = kSeveral;  // a hash of the undo's selection
+  TxId after_tx = 0;
+  uint64_t until_us = 0;  // 0: there is no hold
+  bool keeps(TxId tx, uint64_t now_us) const { return tx > after_tx && now_us < until_us; }
+};
+inline constexpr uint8_t kFormatWithHeldHistory = 11;
+
 // The table's metadata. The page is absent, and reads as HistoryState{}, until the first change set with a header.
 struct HistoryState {
   TxId last_tx = 0;
@@ -58,12 +69,14 @@ struct HistoryState {
   // format 4 on, and are stored only once there has been such a record.
   TxId spared_tx = 0;
   uint64_t spared_bytes = 0;
-  // The last two fields exist from format 10 on, and are stored only once one of them is set.
+  // The next two fields exist from format 10 on, and are stored only once one of them is set.
   uint64_t undo_time_us = 0;  // the time of the newest undo, from which the age of all older records is counted
   TxId erased_tx = 0;         // the newest commit that left the window by an erasure or a purge, and not by trimming
+  HistoryHold hold;           // from format 11 on, and stored only while there is one
 };
 inline constexpr size_t kShortHistoryStateBytes = offsetof(HistoryState, spared_tx);
 inline constexpr size_t kMediumHistoryStateBytes = offsetof(HistoryState, undo_time_us);
+inline constexpr size_t kUnheldHistoryStateBytes = offsetof(HistoryState, hold);
 inline constexpr uint8_t kFormatWithProtectedHistory = 10;
 HistoryState read_history_state(const storage::PageReader& reader);
 bool has_history(const storage::PageReader& reader);

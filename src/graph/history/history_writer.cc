@@ -35,6 +35,7 @@ std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, cons
   Fragment oldest;
   if (state.first_offset >= page.size() || !read_fragment(page.substr(state.first_offset), &oldest))
     return std::nullopt;
+  if (state.hold.keeps(oldest.tx, now_us)) return std::nullopt;
   const bool is_needed = is_protected(state, options, now_us);
   if (oldest.tx <= state.base_tx || (!is_needed && is_expired(oldest.time_us, options, now_us))) return oldest;
   const bool recent = is_needed || now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
@@ -60,7 +61,8 @@ void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool a
 
 void write_history_state(storage::Fork& fork, const HistoryState& state) {
   size_t size = state.spared_tx != 0 ? kMediumHistoryStateBytes : kShortHistoryStateBytes;
-  if (state.undo_time_us != 0 || state.erased_tx != 0) size = sizeof(state);
+  if (state.undo_time_us != 0 || state.erased_tx != 0) size = kUnheldHistoryStateBytes;
+  if (state.hold.until_us != 0) size = sizeof(state);
   std::memcpy(fork.put(kMetaTable, kHistoryStatePage, size), &state, size);
 }
 
@@ -101,8 +103,22 @@ class HistoryWriter {
     if (state.capturing != 0 && !capturing) ++state.stream_generation;
     state.capturing = capturing ? 1 : 0;
     if (is_undo) state.undo_time_us = now_us;
-    if (is_expired(std::max(state.last_time_us, state.undo_time_us), options, now_us)) clear();
+    if (now_us >= state.hold.until_us) state.hold = {};
+    if (state.hold.until_us == 0 && is_expired(std::max(state.last_time_us, state.undo_time_us), options, now_us))
+      clear();
     return now_us;
+  }
+
+  void change_hold(const HistoryHold& asked) {
+    HistoryHold& hold = state.hold;
+    const bool is_own = hold.until_us == 0 || hold.holder == asked.holder;
+    if (asked.until_us == 0) {
+      if (is_own) hold = {};
+      return;
+    }
+    const TxId after_tx = std::max(asked.after_tx, state.base_tx);
+    hold = {is_own ? asked.holder : HistoryHold::kSeveral,
+            hold.until_us == 0 ? after_tx : std::min(after_tx, hold.after_tx), std::max(hold.until_us, asked.until_us)};
   }
 
   void take_tx_id(uint64_t now_us) {
@@ -162,6 +178,7 @@ class HistoryWriter {
   }
 
   void set_base(TxId tx, uint64_t time_us) {
+    if (tx > state.hold.after_tx) state.hold = {};  // the undo cannot continue
     state.base_tx = tx;
     state.base_time_us = state.since_us = time_us;
   }
@@ -196,6 +213,7 @@ class HistoryWriter {
   // Table numbers are reused in a ring. Drop the oldest records before their table is reused, regardless of retention.
   void vacate_table_of(uint64_t page) {
     while ((page >> kHistorySegmentBits) - (state.first_page >> kHistorySegmentBits) >= kHistoryTables) {
+      state.hold = {};
       const std::optional<Fragment> oldest = surplus_fragment(fork_.reader(), state, {.keep_seconds = 0}, 0);
       if (!oldest) return;  // damaged, and reported by the store
       drop(*oldest);
@@ -246,6 +264,7 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
   const bool recorded = effects.needs_events(options);
   const uint64_t now_us = writer.begin_commit(header.time_us, options, effects.is_undo,
                                               [&] { return recorded && was_empty_before(events, after); });
+  if (effects.hold) writer.change_hold(*effects.hold);
   if (recorded ? !events.empty() || !effects.schema_changes.empty() : effects.changed || effects.irreversible) {
     writer.take_tx_id(now_us);
     if (recorded) {

@@ -22,7 +22,8 @@ struct CommitEffects {
   bool is_undo = false;                // the commit belongs to a repair, which needs the older records
   std::string schema_changes;          // the result of encode_schema_changes()
   std::optional<TxId> erases_through;  // the commit asks to leave no trace of the records up to this one
-  bool concerns_history() const { return changed || irreversible || trims || erases_through; }
+  std::optional<HistoryHold> hold;     // the commit asks for this hold, or without a time for the end of the holder's
+  bool concerns_history() const { return changed || irreversible || trims || erases_through || hold; }
   bool needs_events(const HistoryOptions& options) const { return options.keeps_records() && !irreversible && !purges; }
 };
 

@@ -34,7 +34,7 @@ bool has_object_with_options(const CatalogData& catalog, const IndexDefinition& 
 
 // Writes those of `objects` that `other` lacks, and returns their number.
 template <class T>
-size_t write_missing_objects(const std::vector<T>& objects, const CatalogData& other,
+size_t write_missing_objects(const Definitions<T>& objects, const CatalogData& other,
                              bool (*has)(const CatalogData&, const T&), void (*encode)(const T&, ByteWriter*),
                              ByteWriter* out) {
   std::vector<const T*> missing;
@@ -57,10 +57,10 @@ size_t write_missing_objects(const CatalogData& catalog, const CatalogData& othe
 std::optional<CatalogData> without_unproven_rules(const CatalogData& catalog) {
   if (schema_tasks(catalog).empty()) return std::nullopt;
   std::optional<CatalogData> proven(catalog);
-  const auto is_unproven = [&](const auto& object) { return !is_proven(catalog, object); };
-  std::erase_if(proven->edit_indexes(), is_unproven);
-  std::erase_if(proven->edit_constraints(), is_unproven);
-  std::erase_if(proven->edit_schemas(), is_unproven);
+  const SchemaObjects unproven = unproven_rules(catalog);
+  for (const IndexDefinition& index : unproven.indexes) proven->remove(index);
+  for (const ConstraintDefinition& constraint : unproven.constraints) proven->remove(constraint);
+  for (const LabelSchema& schema : unproven.schemas) proven->remove(schema);
   return proven;
 }
 
@@ -73,9 +73,11 @@ void read_schema_objects(ByteReader* in, SchemaObjects* out) {
 }  // namespace
 
 SchemaObjects unproven_rules(const CatalogData& catalog) {
-  const auto unproven = [&](auto objects) {
-    std::erase_if(objects, [&](const auto& object) { return is_proven(catalog, object); });
-    return objects;
+  const auto unproven = [&]<class T>(const Definitions<T>& all) {
+    std::vector<T> found;
+    for (const T& object : all)
+      if (!is_proven(catalog, object)) found.push_back(object);
+    return found;
   };
   return {unproven(catalog.indexes()), unproven(catalog.constraints()), unproven(catalog.schemas())};
 }

@@ -15,21 +15,19 @@ bool is_being_built(const IndexDefinition& index) {
 
 bool is_proven(const Catalog& catalog, const ConstraintDefinition& constraint) {
   if (constraint.validating) return false;
-  const std::vector<IndexDefinition>& indexes = catalog.indexes();
-  const auto index = std::ranges::lower_bound(indexes, constraint.backing_index, {}, &IndexDefinition::id);
-  return index == indexes.end() || index->id != constraint.backing_index || !is_being_built(*index);
+  const auto index = catalog.indexes().find(constraint.backing_index);
+  return index == catalog.indexes().end() || !is_being_built(*index);
 }
 
 bool is_proven(const Catalog& catalog, const IndexDefinition& index) {
   if (is_being_built(index)) return !index.unique && !is_pair_unique(index);
   // A key constraint is still being checked after its index, which has the same name, has been built.
-  const std::vector<ConstraintDefinition>& constraints = catalog.constraints();
-  const auto owner = std::ranges::lower_bound(constraints, index.name, {}, &ConstraintDefinition::name);
-  return owner == constraints.end() || owner->backing_index != index.id || !owner->validating;
+  const auto owner = catalog.constraints().find(std::string_view(index.name));
+  return owner == catalog.constraints().end() || owner->backing_index != index.id || !owner->validating;
 }
 
 std::vector<ConstraintDefinition> proven_constraints(const Catalog& catalog) {
-  std::vector<ConstraintDefinition> proven = catalog.constraints();
+  std::vector<ConstraintDefinition> proven(catalog.constraints().begin(), catalog.constraints().end());
   std::erase_if(proven, [&](const ConstraintDefinition& constraint) { return !is_proven(catalog, constraint); });
   return proven;
 }

@@ -32,7 +32,7 @@ class RecordedCatalog final : public Catalog {
   std::vector<std::string> labels() const override { return all_names().labels(); }
   std::vector<std::string> types() const override { return all_names().types(); }
   std::vector<std::string> property_keys() const override { return all_names().property_keys(); }
-  const std::vector<IndexDefinition>& indexes() const override { return all_indexes().indexes(); }
+  const Definitions<IndexDefinition>& indexes() const override { return all_indexes().indexes(); }
   const IndexDefinition* index(std::string_view name) const override { return all_indexes().index(name); }
   std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override {
     return all_indexes().indexes_of_kind(kind);
@@ -41,7 +41,7 @@ class RecordedCatalog final : public Catalog {
                                                  const std::vector<uint32_t>& labels_or_types) const override {
     return all_indexes().indexes_on(entity, labels_or_types);
   }
-  const std::vector<ConstraintDefinition>& constraints() const override {
+  const Definitions<ConstraintDefinition>& constraints() const override {
     read_set_->read_rules();
     return now().constraints();
   }

@@ -1,7 +1,6 @@
 #include "graph/read/restricted_catalog.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/hidden_values.h"
@@ -100,22 +99,23 @@ std::vector<std::string> RestrictedCatalog::property_keys() const {
 }
 
 template <class T>
-const std::vector<T>& RestrictedCatalog::shown(const std::vector<T>& all, Kept<T>* kept) const {
+const Definitions<T>& RestrictedCatalog::shown(const Definitions<T>& all, Kept<T>* kept) const {
   const uint64_t now = reads_.everything().catalog_data().revision();
   if (kept->revision == now) return kept->list;
   kept->revision = now;
   kept->list.clear();
-  std::copy_if(all.begin(), all.end(), std::back_inserter(kept->list), [&](const T& item) { return shows(item); });
-  if constexpr (std::is_same_v<T, IndexDefinition>) {
-    for (IndexDefinition& index : kept->list) {
-      if (index.state == IndexState::kFailed && is_pair_unique(index)) index.failure = kHiddenReason;
+  for (T item : all) {
+    if (!shows(item)) continue;
+    if constexpr (std::is_same_v<T, IndexDefinition>) {
+      if (item.state == IndexState::kFailed && is_pair_unique(item)) item.failure = kHiddenReason;
     }
+    kept->list.insert(kept->list.end(), std::move(item));
   }
   return kept->list;
 }
 
-const std::vector<IndexDefinition>& RestrictedCatalog::indexes() const { return shown(all().indexes(), &indexes_); }
-const std::vector<ConstraintDefinition>& RestrictedCatalog::constraints() const {
+const Definitions<IndexDefinition>& RestrictedCatalog::indexes() const { return shown(all().indexes(), &indexes_); }
+const Definitions<ConstraintDefinition>& RestrictedCatalog::constraints() const {
   return shown(all().constraints(), &constraints_);
 }
 

@@ -30,8 +30,8 @@ class RestrictedCatalog final : public Catalog {
   std::vector<std::string> types() const override;
   std::vector<std::string> property_keys() const override;
   // Valid until the catalog changes, as always.
-  const std::vector<IndexDefinition>& indexes() const override;
-  const std::vector<ConstraintDefinition>& constraints() const override;
+  const Definitions<IndexDefinition>& indexes() const override;
+  const Definitions<ConstraintDefinition>& constraints() const override;
   const LabelSchema* schema(EntityKind entity, uint32_t label_or_type) const override;
   const IndexDefinition* index(std::string_view name) const override;
   std::vector<const IndexDefinition*> indexes_of_kind(IndexKind kind) const override;
@@ -43,7 +43,7 @@ class RestrictedCatalog final : public Catalog {
   template <class T>
   struct Kept {
     uint64_t revision = 0;  // of the catalog from which it was made
-    std::vector<T> list;
+    Definitions<T> list;
   };
   bool shows_label(LabelId label) const;
   bool shows_type(TypeId type) const;
@@ -53,7 +53,7 @@ class RestrictedCatalog final : public Catalog {
   bool shows(const ConstraintDefinition& constraint) const;
   std::vector<const IndexDefinition*> shown(std::vector<const IndexDefinition*> indexes) const;
   template <class T>
-  const std::vector<T>& shown(const std::vector<T>& all, Kept<T>* kept) const;
+  const Definitions<T>& shown(const Definitions<T>& all, Kept<T>* kept) const;
 
   const RestrictedReads& reads_;
   const bool strict_;

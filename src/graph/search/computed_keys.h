@@ -16,8 +16,6 @@
 
 namespace graft::graph {
 
-inline constexpr uint8_t kFormatWithComputedKeys = 10;
-
 inline bool has_computed_keys(IndexKind kind) { return kind == IndexKind::kInnerKey || kind == IndexKind::kItems; }
 
 // The keys that lead into the property. Empty for all other kinds of index.

@@ -48,10 +48,12 @@ BulkLoader::BulkLoader(storage::Store& store, const CatalogData& catalog, env::T
   meta.next_type = catalog.type_tokens().end();
   meta.next_key = catalog.key_tokens().end();
   auto own = std::make_shared<CatalogData>(catalog);
-  for (IndexDefinition& index : own->edit_indexes()) {
+  for (IndexDefinition index : catalog.indexes()) {
+    own->remove(index);
     if (has_pages(index)) index.state = IndexState::kPopulating;
     if (successor_of(index)) set_analysis(analysis_of(index), &index);  // a rebuild starts over
     meta.next_index = std::max(meta.next_index, index.id + 1);
+    own->add(std::move(index));
   }
   writer_->restore_catalog(std::move(own));
 }

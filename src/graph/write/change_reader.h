@@ -64,6 +64,7 @@ enum class ChangeKind : uint8_t {
   kRecordPart,
   kEraseHistory,  // from format 6 on
   kRepackSlice,   // from format 7 on
+  kHoldHistory,   // from format 11 on
 };
 inline constexpr uint8_t kChangeSetFormat = 2;
 
@@ -118,7 +119,7 @@ using Change =
                  change::DropSchema, change::RuleChecked, change::DropAll, change::SystemRecord, change::TrimHistory,
                  change::EraseHistory, change::AddReceipt, change::DropReceipt, change::StagePart, change::ApplyStaged,
                  change::DropStaged, change::CopyGraph, change::ExchangeGraph, change::KeepGraph, change::InShadow,
-                 RecordPart, change::PutStoredStatement, change::DropStoredStatement, change::RepackSlice>;
+                 RecordPart, change::PutStoredStatement, change::DropStoredStatement, change::RepackSlice, HistoryHold>;
 
 template <class... Kinds>
 bool is_one_of(const Change& change) {

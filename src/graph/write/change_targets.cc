@@ -52,6 +52,8 @@ bool ChangeTargets::add(const Change& c) {
   }
   // Earlier changes cannot be checked against a new rule that is gone again.
   if (is_one_of<change::DropIndex, change::DropConstraint>(c)) return !adds_rules_;
+  // An undo protects the history, which is taken from the head when the commit ends.
+  if (const auto* trim = std::get_if<change::TrimHistory>(&c)) return trim->request == HistoryRequest::kProtect;
   return may_commute(c);
 }
 
@@ -68,7 +70,7 @@ bool ChangeTargets::overwrites(const ChangeTarget& target) const {
 
 bool ChangeTargets::depends_on_order(const Change& earlier) const {
   // Only its writer changes a system record, and this change set has none. The history is taken from the head.
-  if (is_one_of<change::SystemRecord, change::Header, change::TrimHistory>(earlier)) return false;
+  if (is_one_of<change::SystemRecord, change::Header, change::TrimHistory, HistoryHold>(earlier)) return false;
   if (!may_commute(earlier)) return true;
   // The changes in its parts are not visible here.
   if (is_one_of<change::ApplyStaged>(earlier)) return !targets_.empty() || adds_rules_;

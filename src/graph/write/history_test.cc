@@ -9,11 +9,12 @@
 #include "graph/history/event_values.h"
 #include "graph/history/history_writer.h"
 #include "graph/history/moment.h"
+#include "graph/history/time_limit.h"
 #include "graph/read/read_set.h"
 #include "graph/read/stored_format.h"
 #include "graph/write/change_targets.h"
 #include "graph/write/databases/graph_copy.h"
-#include "graph/write/undo.h"
+#include "graph/write/selection_undo.h"
 #include "storage/private_version.h"
 #include "storage/rebase.h"
 #include "testing/test_graph.h"
@@ -67,9 +68,15 @@ struct Members {
   std::string undo(TxId tx) {
     std::string refusal;
     commit([&](GraphTransaction& t) {
-      Result<UndoPlan> plan = UndoPlan::make(t.view(), tx, now_us);
-      const Result<EventCounts> done = plan.ok() ? plan->apply(t, 0) : plan.error();
-      if (!done.ok()) refusal = done.error().message;
+      const Result<SelectedCommits> selected = select_commits(t.view().reader(), readable_history(t.view(), now_us),
+                                                              {.tx_ids = std::vector{tx}, .repeats_undos = true});
+      if (!selected.ok()) refusal = selected.error().message;
+      if (!selected.ok() || selected->pending.empty()) return;
+      SelectionUndo undo(t.view(), *selected, SelectionUndo::Purpose::kPreview, OnConflict::kFail, 1 << 20);
+      undo.next_commit();
+      const UndoStep step = *undo.plan(t.view()).value();
+      if (step.verdict.conflict) refusal = step.verdict.conflict->message;
+      else step.plan.apply(step.verdict, t, 0).value();
     });
     return refusal;
   }
@@ -531,7 +538,7 @@ TEST(History, ThePastHasItsOwnSchemaAndCanBeCopied) {
   });
   const StateSums then = state_sums(m.leader.view());
   m.commit([&](GraphTransaction& t) {
-    t.drop_constraint(std::string(t.view().catalog().constraints()[0].name)).value();
+    t.drop_constraint(std::string(t.view().catalog().constraints().begin()->name)).value();
     random.write(t, 100);
     IndexDefinition index;
     index.labels_or_types = index.keys = {2};

@@ -7,10 +7,13 @@
 #include <span>
 #include <string_view>
 
+#include <absl/functional/function_ref.h>
+
 #include "base/result.h"
 #include "env/memory/memory_pool.h"
 #include "env/memory/scratch_memory.h"
 #include "graph/catalog/catalog.h"
+#include "graph/history/history_table.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/read/view.h"
 #include "graph/write/databases/graph_exchange.h"
@@ -144,7 +147,9 @@ class GraphMutations {
   void drop_stored_statement(const std::shared_ptr<const StoredStatement>& statement);     // with its progress
   bool awaits_triggers() const;  // whether triggers have to run before these changes may commit
   // Declares that the changes since this change_position() undo a commit, so that no trigger alters their result.
-  void mark_as_undo(size_t position);
+  // The history records the note. If the undo skips triggers, the transaction may have no other changes.
+  void mark_as_undo(size_t position, const UndoNote& note);
+  std::span<const UndoNote> undos() const;
   // For an `after` trigger, whose entities may have been deleted since their commit. Until a call with null, writes to
   // these entities are left out. A relationship to such a node gets an id and joins the set, but is not stored.
   void leave_out_writes_to(DeletedEntities* deleted);
@@ -154,6 +159,7 @@ class GraphMutations {
   void trim_history(bool purge);
   // Makes the commit keep the history's records for one further retention time, as every undo does.
   void protect_history();
+  void hold_history(const HistoryHold& hold);  // without a time, it ends the holder's hold
 
   // End of a statement / transaction: deferred checks (dangling relationships, and rules/rule_checker.h).
   Status check_constraints();
@@ -197,7 +203,8 @@ class GraphMutations {
 };
 
 // The names that create_index() and create_constraint() give to definitions without a name.
-std::string generated_name(const IndexDefinition& index);
-std::string generated_name(const ConstraintDefinition& constraint);
+using NameTest = absl::FunctionRef<bool(const std::string&)>;
+std::string generated_name(const IndexDefinition& index, NameTest is_taken);
+std::string generated_name(const ConstraintDefinition& constraint, NameTest is_taken);
 
 }  // namespace graft::graph

@@ -146,7 +146,7 @@ TEST_F(SchemaTest, SlicesBuildTheSameIndexEverywhere) {
     ASSERT_EQ(state_sums(graph_.view()).to_string(), state_sums(follower.view()).to_string());
   }
   EXPECT_GT(slices, 2);
-  EXPECT_EQ(follower.view().catalog().indexes()[0].state, IndexState::kOnline);
+  EXPECT_EQ(follower.view().catalog().indexes().begin()->state, IndexState::kOnline);
   EXPECT_EQ(follower.view().index_entries(index), 2500u + static_cast<uint64_t>(slices));
   EXPECT_EQ(state_sums(follower.view()).to_string(), recompute_state_sums(follower.view()).to_string());
 }
@@ -160,8 +160,8 @@ TEST_F(SchemaTest, ADuplicateFailsTheSlicedIndex) {
   definition.state = IndexState::kPopulating;
   IndexId index = t_->create_index(definition).value();
   for (bool more = true; more;) more = t_->index_build_slice(index, 1000).value();
-  EXPECT_EQ(t_->view().catalog().indexes()[0].state, IndexState::kFailed);
-  EXPECT_FALSE(t_->view().catalog().indexes()[0].failure.empty());
+  EXPECT_EQ(t_->view().catalog().indexes().begin()->state, IndexState::kFailed);
+  EXPECT_FALSE(t_->view().catalog().indexes().begin()->failure.empty());
   ASSERT_TRUE(create(person_, {{id_, Value::integer(1)}}).ok());
   graph_.commit(std::move(t_));
   EXPECT_EQ(state_sums(graph_.view()).to_string(), recompute_state_sums(graph_.view()).to_string());
@@ -175,14 +175,14 @@ TEST_F(SchemaTest, MuchDataIsIndexedInSlicesByItself) {
   definition.labels_or_types = {person_};
   definition.keys = {id_};
   IndexId index = t_->create_index(definition).value();
-  ASSERT_EQ(t_->view().catalog().indexes()[0].state, IndexState::kPopulating);
+  ASSERT_EQ(t_->view().catalog().indexes().begin()->state, IndexState::kPopulating);
   EXPECT_EQ(schema_tasks(t_->view().catalog()).size(), 1u);
   EXPECT_EQ(t_->view().index_entries(index), 0u);
   uint64_t version = t_->view().catalog().version();
   ASSERT_TRUE(t_->index_build_slice(index, 600).value());
   EXPECT_EQ(t_->view().index_entries(index), 600u);
   EXPECT_EQ(t_->view().catalog().version(), version);  // plans stay valid
-  double percent = t_->view().index_populated_percent(t_->view().catalog().indexes()[0]);
+  double percent = t_->view().index_populated_percent(*t_->view().catalog().indexes().begin());
   EXPECT_GT(percent, 10.0);
   EXPECT_LT(percent, 60.0);
   EXPECT_EQ(state_sums(t_->view()).to_string(), recompute_state_sums(t_->view()).to_string());
@@ -192,7 +192,7 @@ TEST_F(SchemaTest, MuchDataIsIndexedInSlicesByItself) {
   ASSERT_TRUE(t_->delete_node(drain(*t_->view().scan_nodes(person_)).back()).ok());
   while (t_->index_build_slice(index, 600).value()) {
   }
-  EXPECT_EQ(t_->view().catalog().indexes()[0].state, IndexState::kOnline);
+  EXPECT_EQ(t_->view().catalog().indexes().begin()->state, IndexState::kOnline);
   EXPECT_EQ(t_->view().index_entries(index), many - 1);
   Value values[] = {Value::integer(-1)};
   EXPECT_EQ(drain(*t_->view().index_seek(index, values)), std::vector<NodeId>{first});
@@ -344,7 +344,7 @@ TEST_F(SchemaTest, AValueTooLargeFailsTheIndexInFormat2) {
   definition.state = IndexState::kPopulating;
   IndexId index = t_->create_index(definition).value();
   EXPECT_FALSE(t_->index_build_slice(index, 10).value());
-  EXPECT_EQ(t_->view().catalog().indexes()[0].state, IndexState::kFailed);
+  EXPECT_EQ(t_->view().catalog().indexes().begin()->state, IndexState::kFailed);
 }
 
 TEST_F(SchemaTest, RangesCompareAsCypherDoes) {

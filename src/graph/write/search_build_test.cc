@@ -99,7 +99,7 @@ TEST(SearchBuild, SlicesBesideWritesGiveTheWholeIndex) {
   for (IndexKind kind : {IndexKind::kFulltext, IndexKind::kVector})
     building.push_back(t->create_index(definition(*t, kind, kind == IndexKind::kFulltext ? "text" : "vector")).value());
   ASSERT_TRUE(follower.apply(leader.commit(std::move(t))).ok());
-  ASSERT_EQ(leader.view().catalog().indexes()[0].state, IndexState::kPopulating);
+  ASSERT_EQ(leader.view().catalog().indexes().begin()->state, IndexState::kPopulating);
   for (int round = 0; !building.empty(); ++round) {
     SCOPED_TRACE("round " + std::to_string(round));
     t = leader.begin();

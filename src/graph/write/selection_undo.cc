@@ -29,13 +29,14 @@ TxId SelectionUndo::next_commit() { return taken_ < pending_.size() ? pending_[t
 Result<std::optional<UndoStep>> SelectionUndo::plan(const GraphView& present) {
   GRAFT_CHECK(taken_ > 0);
   const TxId tx = pending_[taken_ - 1].tx;
+  if (reversed_.size() != selected_.splits.size()) GRAFT_TRY(read_splits());
   if (purpose_ == Purpose::kUndo) GRAFT_TRY(follow(present));
   if (newly_undone_.contains(tx)) return std::optional<UndoStep>();
   // A preview also completes a group that has ended, since the next group inherits a part of its state.
   if (taken_ <= group_end_ || purpose_ == Purpose::kPreview) GRAFT_TRY(add_commits_after(tx));
   if (taken_ > group_end_) GRAFT_TRY(begin_group());
 
-  GRAFT_TRY_ASSIGN(UndoPlan plan, UndoPlan::make(present, tx, scope_));
+  GRAFT_TRY_ASSIGN(UndoPlan plan, UndoPlan::make(present, tx, scope_, reversed_of(tx)));
   GRAFT_TRY_ASSIGN(UndoVerdict verdict, plan.judge(on_conflict_ == OnConflict::kSplit));
   const UndoStep::Outcome outcome = outcome_of(verdict);
   if (purpose_ == Purpose::kPreview && outcome == UndoStep::Outcome::kSkip) skipped_.insert(tx);
@@ -48,6 +49,18 @@ UndoStep::Outcome SelectionUndo::outcome_of(const UndoVerdict& verdict) const {
   if (!verdict.conflict) return kUndo;
   if (on_conflict_ == OnConflict::kFail) return kFail;
   return on_conflict_ == OnConflict::kSplit && verdict.counts != EventCounts{} ? kSplit : kSkip;
+}
+
+Status SelectionUndo::read_splits() {
+  for (const auto& [tx, undos] : selected_.splits)
+    for (const TxId undo : undos) GRAFT_TRY(reversed_[tx].add_undo(history_->start(), undo));
+  return {};
+}
+
+const ReversedChanges& SelectionUndo::reversed_of(TxId tx) const {
+  static const ReversedChanges kNone;
+  const auto found = reversed_.find(tx);
+  return found == reversed_.end() ? kNone : found->second;
 }
 
 // Takes note of the commits since the last plan.
@@ -65,9 +78,14 @@ Status SelectionUndo::follow(const GraphView& present) {
     const BatchOrigin& origin = commit.author.batch;
     if (origin.token != 0 && origin.token == selected_.statement_token)
       return Error{ErrorCode::kProcedureCallFailed, "The statement has committed another batch during the undo."};
-    if (is_pending(origin.undone_tx)) {
+    bool is_step = false;
+    for (const UndoNote& note : commit.author.undos) {
+      if (!is_pending(note.tx)) continue;
+      newly_undone_.insert(note.tx);
+      is_step = note.by_selection;
+    }
+    if (is_step) {
       new_undos_.insert(tx);
-      newly_undone_.insert(origin.undone_tx);
     } else {
       has_other_commits = true;
       if (commit.is_undo) other_undos_.insert(tx);
@@ -145,6 +163,7 @@ Status SelectionUndo::note_update(const EncodedEvent& encoded, TxId tx) {
     return {};
   Event event;
   if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
+  reversed_of(tx).remove_from(&event);
   const bool is_undo = selected_.undos.contains(tx) || other_undos_.contains(tx);
   const auto note = [&](UndoScope::LastUpdates& updates, uint32_t token) {
     if (UndoScope::LastUpdate& last = updates[{event.entity, token}]; last.tx < tx) last = {tx, is_undo};
@@ -163,9 +182,17 @@ bool SelectionUndo::stays(TxId tx) const {
 
 Status SelectionUndo::assume_undone(const EncodedEvent& event, TxId tx, LaterEvents::End end) {
   if (skipped_.contains(tx)) return {};
-  const auto split = split_.find(tx);
-  if (split == split_.end() || !split->second.contains(event.entity())) return scope_->state.undo(event, tx, end);
-  if (const std::optional<Event>& rest = split->second.at(event.entity())) scope_->state.undo_update(*rest, tx, end);
+  if (const auto split = split_.find(tx); split != split_.end() && split->second.contains(event.entity())) {
+    if (const std::optional<Event>& rest = split->second.at(event.entity())) scope_->state.undo_update(*rest, tx, end);
+    return {};
+  }
+  if (reversed_of(tx).has_whole(event.entity())) return {};
+  if (!reversed_.contains(tx) || operation_of(event.type) != Operation::kUpdate)
+    return scope_->state.undo(event, tx, end);
+  Event rest;
+  if (!decode_event(event, Enrichment::kOff, &rest)) return damaged_history();
+  reversed_of(tx).remove_from(&rest);
+  scope_->state.undo_update(rest, tx, end);
   return {};
 }
 

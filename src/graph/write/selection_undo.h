@@ -1,8 +1,8 @@
 #pragma once
 
-// Plans the undo of selected commits, newest first, with one new commit for each of them (ADR 0022).
+// Plans the undo of selected commits, newest first (ADR 0022). db.undo is the selection of one commit.
 //
-// Each new commit records the commit that it has reversed (BatchOrigin::undone_tx). The progress is therefore a
+// Each undo records the commit that it has reversed (UndoNote). The progress is therefore a
 // function of the committed history, and any later call continues where an earlier call has ended.
 
 #include <memory>
@@ -31,7 +31,8 @@ struct UndoStep {
 class SelectionUndo {
  public:
   // In a preview no commit is really undone, so each step assumes that the earlier steps have been taken. A step that
-  // would fail counts as taken too, so that a preview shows only the first cause of each conflict.
+  // would fail counts as taken too, so that a preview shows only the first cause of each conflict. The first step
+  // assumes nothing, and so can be applied for either purpose.
   enum class Purpose : uint8_t { kUndo, kPreview };
 
   // `selected` must come from the history of `start`, which must be unrestricted, and must outlive this object. The
@@ -47,6 +48,8 @@ class SelectionUndo {
 
  private:
   Status follow(const GraphView& present);
+  Status read_splits();
+  const ReversedChanges& reversed_of(TxId tx) const;
   Status add_commits_after(TxId tx);
   Status begin_group();
   Status find_overlapping_commits();
@@ -63,9 +66,10 @@ class SelectionUndo {
   const Purpose purpose_;
   const OnConflict on_conflict_;
   const uint64_t group_events_;
-  size_t taken_ = 0;                                    // by next_commit()
-  absl::flat_hash_set<TxId> new_undos_, newly_undone_;  // since the start
-  absl::flat_hash_set<TxId> other_undos_;               // since the start, of commits that are not pending
+  size_t taken_ = 0;                                     // by next_commit()
+  absl::flat_hash_set<TxId> new_undos_, newly_undone_;   // since the start
+  absl::flat_hash_set<TxId> other_undos_;                // since the start, and not steps of this selection
+  absl::flat_hash_map<TxId, ReversedChanges> reversed_;  // for SelectedCommits::splits
 
   // What the steps of a preview have left in place.
   absl::flat_hash_set<TxId> skipped_;

@@ -180,8 +180,10 @@ bool GraphTransaction::redo(GraphTransaction& old, const Progress& until) {
     ChangeReader reader(changes);
     fits = s.replay_changes(&reader, before.additions).ok() && reader.status().ok();
   }
-  for (const auto& range : before.undone_ranges)
-    if (range.second <= until.change_position) s.undone_ranges.push_back(range);
+  for (size_t i = 0; i < before.undos.size() && before.undone_ranges[i].second <= until.change_position; ++i) {
+    s.undone_ranges.push_back(before.undone_ranges[i]);
+    s.undos.push_back(before.undos[i]);
+  }
   if (!fits || (has_undo() && change_position() != until.change_position)) {
     s.back_to(start);
     return false;

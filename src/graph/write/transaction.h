@@ -66,8 +66,9 @@ class GraphTransaction final : public GraphMutations {
   // too_large_for_triggers() if the encoded events need more than max_bytes of memory.
   enum class EventScope : uint8_t { kAll, kBesideUndo };  // with an undo: the undo's entities; the other changes
   Status for_each_event(EventScope scope, uint64_t max_bytes, absl::FunctionRef<bool(const Event&)> visit);
-  bool has_undo() const;  // see mark_as_undo()
-  void begin_triggers();  // sets WriteCounters::before_triggers
+  bool has_undo() const;                              // see mark_as_undo()
+  void adopt_undos(std::span<const UndoNote> undos);  // after the replay of the transaction that has made them
+  void begin_triggers();                              // sets WriteCounters::before_triggers
 
   // So far, or up to an earlier change_bytes(). It has no header, and is empty if nothing changed.
   ChangeSetBytes change_set(size_t until = SIZE_MAX) const;

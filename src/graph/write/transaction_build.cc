@@ -85,17 +85,14 @@ Status GraphMutations::State::finish_check(const SchemaTask& task) {
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + task.constraint + "`"};
   if (!constraint && before.schema(task.entity, task.label_or_type) == nullptr)
     return Error{ErrorCode::kLabelNotFound, "the label or type has no schema"};
-  remember_catalog();
-  CatalogData& catalog = writer.edit_catalog();
-  if (is_shared) {
-    accept_shared_proof(task.constraint);
-  } else if (constraint) {
-    for (ConstraintDefinition& c : catalog.edit_constraints())
-      if (c.name == task.constraint) c.validating = false;
-  } else {
-    for (LabelSchema& s : catalog.edit_schemas())
-      if (s.entity == task.entity && s.label_or_type == task.label_or_type) s.validating = false;
-  }
+  const auto mark_as_checked = [&](const auto& rule) {
+    auto checked = rule;
+    checked.validating = false;
+    catalog_editor.replace(rule, std::move(checked));
+  };
+  if (is_shared) GRAFT_TRY(accept_shared_proof(task.constraint));
+  else if (constraint) mark_as_checked(*before.constraint(task.constraint));
+  else mark_as_checked(*before.schema(task.entity, task.label_or_type));
   record(ChangeKind::kRuleChecked, [&](ByteWriter& w) {
     w.u8(static_cast<uint8_t>(task.kind));
     w.u8(static_cast<uint8_t>(task.entity));

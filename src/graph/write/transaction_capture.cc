@@ -8,6 +8,7 @@ namespace graft::graph {
 void GraphMutations::State::forget_undo_log() {
   undo.clear();
   undone_ranges.clear();
+  undos.clear();
   history.forget_draft();
 }
 
@@ -36,10 +37,26 @@ void GraphMutations::trim_history(bool purge) {
   if (has_history(state_->writer.reader())) state_->ask_history(purge ? HistoryRequest::kPurge : HistoryRequest::kTrim);
 }
 
+void GraphMutations::State::ask_history(const HistoryHold& hold) {
+  remember({.kind = UndoRecord::Kind::kHoldHistory, .id = hold.holder, .start = hold.after_tx, .end = hold.until_us});
+  record(ChangeKind::kHoldHistory, [&](ByteWriter& w) {
+    w.u64(hold.holder);
+    w.varint(hold.after_tx);
+    w.varint(hold.until_us);
+  });
+}
+
+// A reader can repair nothing, and must not keep old values readable beyond the database's retention time.
+bool GraphMutations::State::may_prolong_history() const {
+  return !privileges.applies() || privileges.rights()->may_write_anything();
+}
+
 void GraphMutations::protect_history() {
-  // A reader can repair nothing, and must not keep old values readable beyond the database's retention time.
-  if (state_->privileges.applies() && !state_->privileges.rights()->may_write_anything()) return;
-  if (state_->writer.may_write(kFormatWithProtectedHistory)) state_->ask_history(HistoryRequest::kProtect);
+  if (state_->may_prolong_history()) state_->ask_history(HistoryRequest::kProtect);
+}
+
+void GraphMutations::hold_history(const HistoryHold& hold) {
+  if (state_->may_prolong_history() && state_->writer.may_write(kFormatWithHeldHistory)) state_->ask_history(hold);
 }
 
 ChangeSetBytes GraphTransaction::change_set(size_t until) const {

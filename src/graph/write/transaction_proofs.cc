@@ -55,8 +55,13 @@ Status GraphMutations::replace_constraints(const std::vector<std::string>& dropp
     s.reads()->read_rules();
   }
   GRAFT_CHECK(std::ranges::none_of(s.writer.catalog().constraints(), awaits_shared_proof));
+  absl::flat_hash_set<std::string> names;
+  for (const ConstraintDefinition& rule : added) names.insert(rule.name);
+  const auto is_taken = [&](const std::string& name) {
+    return s.writer.catalog().constraint(name) || s.writer.catalog().index(name) || !names.insert(name).second;
+  };
   for (ConstraintDefinition& rule : added)
-    if (rule.name.empty()) rule.name = generated_name(rule);
+    if (rule.name.empty()) rule.name = generated_name(rule, is_taken);
   const auto replace = [&]() -> Status {
     if (std::ranges::any_of(added, [&](const auto& rule) { return s.has_large_scope(rule); }))
       return s.begin_shared_proof(dropped, std::move(added));
@@ -74,11 +79,11 @@ Status GraphMutations::State::begin_shared_proof(const std::vector<std::string>&
                                                  std::vector<ConstraintDefinition> added) {
   const std::string id = proof_id(dropped, added);
   added.front().proof.replaced = dropped;
+  const absl::flat_hash_set<std::string_view> dropped_names(dropped.begin(), dropped.end());
   for (ConstraintDefinition& rule : added) {
     rule.validating = true;
     rule.proof.id = id;
-    if (std::ranges::contains(dropped, rule.name))
-      rule.proof.final_name = std::exchange(rule.name, rule.name + "_of_" + id);
+    if (dropped_names.contains(rule.name)) rule.proof.final_name = std::exchange(rule.name, rule.name + "_of_" + id);
     GRAFT_TRY(add_constraint(std::move(rule)));
   }
   counters.constraints_removed += dropped.size();  // the client gets the counters only after a success
@@ -95,18 +100,23 @@ Status GraphMutations::State::drop_replaced_rules(const std::string& proof) {
 }
 
 // Part of the change kRuleChecked, so every member runs it.
-void GraphMutations::State::accept_shared_proof(const std::string& proof) {
-  CatalogData& catalog = writer.edit_catalog();
-  std::vector<ConstraintDefinition>& constraints = catalog.edit_constraints();
-  for (ConstraintDefinition& rule : constraints) {
-    if (!awaits_shared_proof(rule) || rule.proof.id != proof) continue;
-    rule.name = shown_name(rule);
-    rule.validating = false;
-    rule.proof = {.id = proof};
-    for (IndexDefinition& index : catalog.edit_indexes())
-      if (index.id == rule.backing_index) index.name = rule.name;
+Status GraphMutations::State::accept_shared_proof(const std::string& proof) {
+  for (const ConstraintDefinition* rule : rules_of_proof(writer.catalog(), proof)) {
+    ConstraintDefinition proven = *rule;
+    proven.name = shown_name(*rule);
+    proven.validating = false;
+    proven.proof = {.id = proof};
+    if (proven.name != rule->name && writer.catalog().constraint(proven.name) != nullptr)
+      return Error{ErrorCode::kConstraintAlreadyExists,
+                   "There already exists a constraint called `" + proven.name + "`"};
+    if (const IndexDefinition* index = writer.catalog().index(rule->backing_index)) {
+      IndexDefinition renamed = *index;
+      renamed.name = proven.name;
+      catalog_editor.replace(*index, std::move(renamed));
+    }
+    catalog_editor.replace(*rule, std::move(proven));
   }
-  std::ranges::sort(constraints, {}, &ConstraintDefinition::name);
+  return {};
 }
 
 Status GraphMutations::State::reject_shared_proof(const std::string& proof) {

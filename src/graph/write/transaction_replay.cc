@@ -86,6 +86,10 @@ struct GraphMutations::State::Replayer {
     s.ask_history(c.request);
     return {};
   }
+  Status operator()(const HistoryHold& c) const {
+    s.ask_history(c);
+    return {};
+  }
   Status operator()(const change::EraseHistory& c) const {
     if (s.is_checked()) s.terms.write_history();
     s.remember({.kind = UndoRecord::Kind::kEraseHistory, .id = c.last});

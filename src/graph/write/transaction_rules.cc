@@ -115,7 +115,7 @@ Status GraphMutations::State::check_unique(EntityKind kind, uint64_t id, Propert
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, found.bytes);
     uint64_t other = uniqueness.other_with_equal_key(index, found, id, key, value);
-    if (other != kNoId) return uniqueness.duplicate(index, other);
+    if (other != kNoId) return uniqueness.duplicate_by_write(index, other, id, key);
   }
   return {};
 }
@@ -135,7 +135,7 @@ Status GraphMutations::State::check_new_label(NodeId id, LabelId label) {
     if (!indexed || !index.unique) continue;
     if (reads() != nullptr) reads()->read_index_value(index.id, key.bytes);
     uint64_t other = uniqueness.other_with_equal_key(index, key, id);
-    if (other != kNoId) return uniqueness.duplicate(index, other);
+    if (other != kNoId) return uniqueness.duplicate_by_write(index, other, id);
   }
   return rules.check_values_for_label(id, label);
 }
@@ -179,6 +179,7 @@ Status GraphMutations::State::check_pending(RuleChecker::Scope scope) {
   if (counters.catalog_bytes != 0 &&
       writer.reader().page(kMetaTable, kCatalogPage).size() + counters.catalog_bytes > kMaxGrowingPageBytes)
     return page_limit_reached("names and schema");
+  GRAFT_TRY(check_triggers_miss_only_undos());
   if (checked_notes == pending.end()) return {};
   GRAFT_TRY(check_notes(checked_notes, scope));
   checked_notes = pending.end();

@@ -23,12 +23,15 @@ namespace graft::graph {
 
 namespace {
 
-std::string made_up_name(const char* kind, const std::string& definition) {
+// The hash has 32 bits, as in Neo4j, so some of many thousand names collide.
+std::string made_up_name(const char* kind, const std::string& definition, NameTest is_taken) {
   static constexpr char kDigits[] = "0123456789abcdef";
-  std::string name = std::string(kind) + "_";
-  uint64_t hash = checksum64(definition);
-  for (int i = 0; i < 8; ++i, hash >>= 4) name.push_back(kDigits[hash & 15]);
-  return name;
+  for (uint64_t seed = 0;; ++seed) {
+    std::string name = std::string(kind) + "_";
+    uint64_t hash = checksum64(definition, seed);
+    for (int i = 0; i < 8; ++i, hash >>= 4) name.push_back(kDigits[hash & 15]);
+    if (!is_taken(name)) return name;
+  }
 }
 
 bool same_target(const IndexDefinition& a, const IndexDefinition& b) {
@@ -58,23 +61,18 @@ Status check_shape(const IndexDefinition& definition) {
 
 }  // namespace
 
-std::string generated_name(const IndexDefinition& index) {
+std::string generated_name(const IndexDefinition& index, NameTest is_taken) {
   std::string bytes;
   ByteWriter w(&bytes);
   encode_index(index, &w);
-  return made_up_name("index", bytes);
+  return made_up_name("index", bytes, is_taken);
 }
 
-std::string generated_name(const ConstraintDefinition& constraint) {
+std::string generated_name(const ConstraintDefinition& constraint, NameTest is_taken) {
   std::string bytes;
   ByteWriter w(&bytes);
   encode_constraint(constraint, &w);
-  return made_up_name("constraint", bytes);
-}
-
-void GraphMutations::State::remember_catalog() {
-  if (is_checked()) terms.write_history();  // a shadow that is being filled has the old catalog
-  remember(UndoRecord::Kind::kCatalog, writer.shared_catalog());
+  return made_up_name("constraint", bytes, is_taken);
 }
 
 Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<uint32_t>& labels_or_types,
@@ -91,25 +89,25 @@ Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<
 Status GraphMutations::State::apply_create_index(IndexDefinition definition, bool has_twin) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
-  if (is_checked() && has_computed_keys(definition.kind) && !writer.may_write(kFormatWithComputedKeys))
-    return format_is_too_old("An index on the items of a list or on an inner key", kFormatWithComputedKeys);
   if (search_terms_of(definition) != SearchTerms::kAbsent)
     set_search_terms(SearchTerms::kComplete, &definition);  // the history may bring back an unfinished backfill
-  for (const IndexDefinition& d : writer.catalog().indexes()) {
-    if (d.name == definition.name || d.id == definition.id)
-      return Error{ErrorCode::kIndexAlreadyExists, "There already exists an index called `" + d.name + "`"};
-    if (same_target(d, definition) && !(has_twin && d.unique && definition.unique))
-      return Error{ErrorCode::kIndexAlreadyExists, "An equivalent index already exists: `" + d.name + "`"};
+  const SchemaLookup& lookup = writer.catalog().lookup();
+  for (const IndexDefinition* other : {lookup.index(definition.name), writer.catalog().index(definition.id)}) {
+    if (other != nullptr)
+      return Error{ErrorCode::kIndexAlreadyExists, "There already exists an index called `" + other->name + "`"};
+  }
+  const SchemaLookup::Indexes similar = definition.labels_or_types.empty()
+                                            ? lookup.indexes_of_kind(definition.kind)
+                                            : lookup.indexes_on(definition.entity, definition.labels_or_types[0]);
+  for (const IndexDefinition* other : similar) {
+    if (same_target(*other, definition) && !(has_twin && other->unique && definition.unique))
+      return Error{ErrorCode::kIndexAlreadyExists, "An equivalent index already exists: `" + other->name + "`"};
   }
   if (definition.id >= kMaxIndexes) return numbers_used_up("index", kUsableIndexes);
   Mark mark = here();
-  remember_catalog();
   if (is_checked()) terms.write_indexes();
   remember({.kind = UndoRecord::Kind::kCreatedIndex, .token = definition.id});
-  CatalogData& catalog = writer.edit_catalog();
-  auto& indexes = catalog.edit_indexes();
-  indexes.insert(std::find_if(indexes.begin(), indexes.end(), [&](const auto& d) { return d.id > definition.id; }),
-                 definition);
+  catalog_editor.add(definition);
   writer.edit_meta().next_index = std::max(writer.meta().next_index, definition.id + 1);
   if (definition.state == IndexState::kOnline && has_pages(definition)) {
     if (Status s = index_builder.build_whole(definition); !s.ok()) {
@@ -124,14 +122,23 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition, boo
 
 Status GraphMutations::State::apply_drop_index(IndexId id) {
   if (writer.catalog().index(id) == nullptr) return Error{ErrorCode::kIndexNotFound, "no index " + std::to_string(id)};
-  remember_catalog();
   if (is_checked()) terms.write_dropped_index(id);
   index_builder.drop_pages(*writer.catalog().index(id));
-  CatalogData& catalog = writer.edit_catalog();
-  std::erase_if(catalog.edit_indexes(), [&](const IndexDefinition& d) { return d.id == id; });
+  catalog_editor.remove(*writer.catalog().index(id));
   record(ChangeKind::kDropIndex, [&](ByteWriter& w) { w.varint(id); });
   ++counters.indexes_removed;
   return {};
+}
+
+const ConstraintDefinition* GraphMutations::State::rival_of(const ConstraintDefinition& constraint) const {
+  if (const ConstraintDefinition* namesake = writer.catalog().constraint(constraint.name)) return namesake;
+  const SchemaLookup& lookup = writer.catalog().lookup();
+  const SchemaLookup::Constraints similar = constraint.kind == ConstraintKind::kAcyclic
+                                                ? lookup.constraints_of_kind(constraint.kind)
+                                                : lookup.constraints_on(constraint.entity, constraint.label_or_type);
+  for (const ConstraintDefinition* other : similar)
+    if (same_target(*other, constraint)) return other;
+  return nullptr;
 }
 
 Status GraphMutations::State::apply_create_constraint(ConstraintDefinition constraint) {
@@ -140,21 +147,19 @@ Status GraphMutations::State::apply_create_constraint(ConstraintDefinition const
                          constraint.shape.tokens, {}));
   if (constraint.keys.empty() && !is_shape_rule(constraint.kind))
     return Error{ErrorCode::kInvalidArgument, "a constraint needs property keys"};
-  if (is_checked() && needs_format_of_shape_rules(constraint) && !writer.may_write(kFormatWithShapeRules))
-    return format_is_too_old("A graph type or this kind of constraint", kFormatWithShapeRules);
-  for (const ConstraintDefinition& c : writer.catalog().constraints()) {
-    if (c.name == constraint.name)
-      return Error{ErrorCode::kConstraintAlreadyExists, "There already exists a constraint called `" + c.name + "`"};
-    if (same_target(c, constraint) && !awaits_shared_proof(constraint))
-      return Error{ErrorCode::kConstraintAlreadyExists, "An equivalent constraint already exists: `" + c.name + "`"};
+  if (is_checked() && constraint.shape.shared_keys_hash != 0 && !writer.may_write(kFormatWithSharedKeysHash))
+    return format_is_too_old("This graph type", kFormatWithSharedKeysHash);
+  if (const ConstraintDefinition* rival = rival_of(constraint)) {
+    if (rival->name == constraint.name)
+      return Error{ErrorCode::kConstraintAlreadyExists,
+                   "There already exists a constraint called `" + rival->name + "`"};
+    if (!awaits_shared_proof(constraint))
+      return Error{ErrorCode::kConstraintAlreadyExists,
+                   "An equivalent constraint already exists: `" + rival->name + "`"};
   }
   Mark mark = here();
-  remember_catalog();
   if (is_checked()) terms.write_rules();
-  auto& constraints = writer.edit_catalog().edit_constraints();
-  constraints.insert(
-      std::find_if(constraints.begin(), constraints.end(), [&](const auto& c) { return c.name > constraint.name; }),
-      constraint);
+  catalog_editor.add(constraint);
   bool by_index = constraint.kind == ConstraintKind::kUnique;
   if (is_checked() && !by_index && !constraint.validating) {
     Result<uint64_t> checked = check_range({SchemaTask::Kind::kCheckConstraint, kNoToken, constraint.name}, 0, kNoId);
@@ -171,10 +176,8 @@ Status GraphMutations::State::apply_create_constraint(ConstraintDefinition const
 Status GraphMutations::State::apply_drop_constraint(std::string name) {
   if (writer.catalog().constraint(name) == nullptr)
     return Error{ErrorCode::kConstraintNotFound, "No constraint called `" + name + "`"};
-  remember_catalog();
   if (is_checked()) terms.write_rules();
-  std::erase_if(writer.edit_catalog().edit_constraints(),
-                [&](const ConstraintDefinition& c) { return c.name == name; });
+  catalog_editor.remove(*writer.catalog().constraint(name));
   record(ChangeKind::kDropConstraint, [&](ByteWriter& w) { w.bytes(name); });
   ++counters.constraints_removed;
   return {};
@@ -211,13 +214,8 @@ Status GraphMutations::State::check_schema(const LabelSchema& schema, bool is_ne
 Status GraphMutations::State::apply_create_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, true));
   Mark mark = here();
-  remember_catalog();
   if (is_checked()) terms.write_rules();
-  auto& schemas = writer.edit_catalog().edit_schemas();
-  auto after = [&](const LabelSchema& s) {
-    return std::pair(s.entity, s.label_or_type) > std::pair(schema.entity, schema.label_or_type);
-  };
-  schemas.insert(std::find_if(schemas.begin(), schemas.end(), after), schema);
+  catalog_editor.add(schema);
   if (is_checked() && !schema.validating) {
     Result<uint64_t> checked =
         check_range({SchemaTask::Kind::kCheckSchema, kNoToken, {}, schema.entity, schema.label_or_type}, 0, kNoId);
@@ -232,19 +230,15 @@ Status GraphMutations::State::apply_create_schema(LabelSchema schema) {
 
 Status GraphMutations::State::apply_alter_schema(LabelSchema schema) {
   GRAFT_TRY(check_schema(schema, false));
-  remember_catalog();
   if (is_checked()) terms.write_rules();
-  for (LabelSchema& s : writer.edit_catalog().edit_schemas())
-    if (s.entity == schema.entity && s.label_or_type == schema.label_or_type) s = schema;
+  catalog_editor.replace(*writer.catalog().schema(schema.entity, schema.label_or_type), schema);
   record(ChangeKind::kAlterSchema, [&](ByteWriter& w) { encode_schema(schema, &w); });
   return {};
 }
 
 void GraphMutations::State::apply_drop_schema(EntityKind entity, uint32_t label_or_type) {
-  remember_catalog();
   if (is_checked()) terms.write_rules();
-  std::erase_if(writer.edit_catalog().edit_schemas(),
-                [&](const LabelSchema& s) { return s.entity == entity && s.label_or_type == label_or_type; });
+  if (const LabelSchema* schema = writer.catalog().schema(entity, label_or_type)) catalog_editor.remove(*schema);
   record(ChangeKind::kDropSchema, [&](ByteWriter& w) {
     w.u8(static_cast<uint8_t>(entity));
     w.varint(label_or_type);
@@ -289,7 +283,11 @@ Result<IndexId> GraphMutations::create_index(IndexDefinition definition) {
     state_->reads()->read_indexes();
     state_->reads()->read_rules();
   }
-  if (definition.name.empty()) definition.name = generated_name(definition);
+  const auto is_taken = [&](const std::string& name) {
+    const IndexDefinition* namesake = state_->writer.catalog().index(name);
+    return namesake != nullptr && !same_target(*namesake, definition);
+  };
+  if (definition.name.empty()) definition.name = generated_name(definition, is_taken);
   if (state_->writer.catalog().constraint(definition.name) != nullptr)
     return Error{ErrorCode::kConstraintAlreadyExists,
                  "There already exists a constraint called `" + definition.name + "`"};
@@ -352,14 +350,14 @@ Status GraphMutations::create_constraint(ConstraintDefinition constraint) {
                  "Only a user who may read the whole graph can create this kind of constraint, because its check "
                  "would reveal hidden data."};
   }
-  if (constraint.name.empty()) constraint.name = generated_name(constraint);
-  for (const ConstraintDefinition& c : s.writer.catalog().constraints()) {
-    if (c.name != constraint.name && !same_target(c, constraint)) continue;
+  const auto is_taken = [&](const std::string& name) { return s.writer.catalog().constraint(name) != nullptr; };
+  if (constraint.name.empty()) constraint.name = generated_name(constraint, is_taken);
+  if (const ConstraintDefinition* rival = s.rival_of(constraint)) {
     const Error exists{ErrorCode::kConstraintAlreadyExists,
-                       "A constraint of this name or for the same thing exists: `" + c.name + "`"};
+                       "A constraint of this name or for the same thing exists: `" + rival->name + "`"};
     // Applications take this refusal for a success, so it waits for the proof. That wait follows the commit, which must
     // not store the earlier changes of a transaction that fails.
-    return !has_changes() && join_build(c, exists).ok() ? Status() : Status(exists);
+    return !has_changes() && join_build(*rival, exists).ok() ? Status() : Status(exists);
   }
   return s.add_constraint(std::move(constraint));
 }

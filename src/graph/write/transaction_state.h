@@ -27,6 +27,7 @@
 #include "graph/read/read_set.h"
 #include "graph/search/analysis_version.h"
 #include "graph/write/capture/history_capture.h"
+#include "graph/write/catalog_editor.h"
 #include "graph/write/change_reader.h"
 #include "graph/write/given_ids.h"
 #include "graph/write/indexing/constraint_text.h"
@@ -143,10 +144,11 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   Error still_connected(NodeId id) const;
 
   // Schema (transaction_schema.cc).
-  void remember_catalog();
   // has_twin: a unique index may have the target of another unique index, which it is going to replace.
   Status apply_create_index(IndexDefinition definition, bool has_twin = false);
   Status apply_drop_index(IndexId index);
+  // The constraint that has the name or the target of this one, or null.
+  const ConstraintDefinition* rival_of(const ConstraintDefinition& constraint) const;
   Status apply_create_constraint(ConstraintDefinition constraint);
   Status apply_drop_constraint(std::string name);
   Status add_constraint(ConstraintDefinition constraint);  // with its index and its tasks
@@ -163,7 +165,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   bool has_large_scope(const ConstraintDefinition& rule) const;
   Status begin_shared_proof(const std::vector<std::string>& dropped, std::vector<ConstraintDefinition> added);
   Status drop_replaced_rules(const std::string& proof);
-  void accept_shared_proof(const std::string& proof);
+  Status accept_shared_proof(const std::string& proof);
   Status reject_shared_proof(const std::string& proof);
   Status check_may_drop_alone(const ConstraintDefinition& rule) const;
   Status check_proof_stands_alone(const std::string& proof) const;
@@ -209,6 +211,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void change_stored_statement(const std::shared_ptr<const StoredStatement>& statement, bool drops);
   Status check_drop_bypasses_no_trigger() const;
   Status check_may_replace_definitions() const;
+  Status check_triggers_miss_only_undos() const;
 
   // transaction_receipts.cc
   Status add_receipt(Receipt receipt);
@@ -228,6 +231,8 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void forget_undo_log();
   void forget_changes();
   void ask_history(HistoryRequest request);
+  void ask_history(const HistoryHold& hold);
+  bool may_prolong_history() const;
   Status rewind_event(const Event& event);
   Status rewind_schema(SchemaChanges reverted);
 
@@ -264,6 +269,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   std::map<IndexId, KnownKeys> known_keys;
   DeletedEntities* left_out = nullptr;                   // see leave_out_writes_to()
   std::vector<std::pair<size_t, size_t>> undone_ranges;  // of `undo`, ascending; see mark_as_undo()
+  std::vector<UndoNote> undos;                           // one for each of those ranges
   std::vector<Mark> marks;
   // The large maps that have been stored since the last savepoint, and whether `changes` lacks their present value.
   absl::btree_map<std::tuple<EntityKind, uint64_t, PropertyKeyId>, bool> stored_maps;
@@ -278,11 +284,12 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   ReplayCost max_cost = ReplayCost::max();
   WriteMode mode = WriteMode::kChecked;
   PrivilegeCheck privileges{writer};
-  HistoryCapture history{writer, undo};
+  HistoryCapture history{writer, undo, undos};
   UniquenessCheck uniqueness{writer, restricted};
   RuleChecker rules{writer, read_set, restricted, max_cost, memory};
   RuleGuard rule_guard{writer, restricted};
-  IndexBuilder index_builder{writer, undo, terms, mode, uniqueness};
+  CatalogEditor catalog_editor{writer, undo, terms, mode};
+  IndexBuilder index_builder{writer, catalog_editor, undo, terms, mode, uniqueness};
   std::string value_bytes;  // these only keep their buffers from one use to the next
   IndexKey checked_key;
 };

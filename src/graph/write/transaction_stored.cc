@@ -83,13 +83,10 @@ Status split_undo_log(const UndoLog& log, std::span<const std::pair<size_t, size
 }  // namespace
 
 void GraphMutations::State::change_stored_statement(const StoredStatementPtr& statement, bool drops) {
-  remember_catalog();
-  const auto key = [](const StoredStatementPtr& each) { return std::tie(each->kind, each->name); };
-  CatalogData::StoredStatements& all = writer.edit_catalog().edit_stored_statements();
-  auto place = std::ranges::lower_bound(all, key(statement), {}, key);
-  const bool existed = place != all.end() && key(*place) == key(statement);
-  if (existed) place = all.erase(place);
-  if (!drops) all.insert(place, statement);
+  const StoredStatementPtr old = find_stored_statement(writer.catalog(), statement->kind, statement->name);
+  const bool existed = old != nullptr;
+  if (existed) catalog_editor.remove(old);
+  if (!drops) catalog_editor.add(statement);
   if (!is_checked()) return;
   const std::string bytes = encoded_definition(*statement);
   record(drops ? ChangeKind::kDropStoredStatement : ChangeKind::kPutStoredStatement,
@@ -169,10 +166,36 @@ Status GraphMutations::check_before_triggers() {
 
 const std::shared_ptr<const AccessRights>& GraphTransaction::rights() const { return state_->privileges.rights(); }
 
-void GraphMutations::mark_as_undo(size_t position) {
+void GraphMutations::mark_as_undo(size_t position, const UndoNote& note) {
   if (position == change_position()) return;
   state_->undone_ranges.emplace_back(position, change_position());
+  state_->undos.push_back(note);
   protect_history();
+}
+
+std::span<const UndoNote> GraphMutations::undos() const { return state_->history.undos(); }
+
+void GraphTransaction::adopt_undos(std::span<const UndoNote> undos) {
+  GRAFT_CHECK(state_->undos.empty());
+  state_->undos.assign(undos.begin(), undos.end());
+  state_->undone_ranges.resize(undos.size(), {0, change_position()});
+}
+
+// An `after` trigger fires for a whole commit, or not at all.
+Status GraphMutations::State::check_triggers_miss_only_undos() const {
+  if (std::ranges::none_of(undos, &UndoNote::skips_triggers)) return {};
+  bool has_other_change = !std::ranges::all_of(undos, &UndoNote::skips_triggers);
+  UndoLog::Position at = 0;
+  UndoRecord change;
+  for (size_t next = 0; !has_other_change;) {
+    for (; next < undone_ranges.size() && undone_ranges[next].first <= at; ++next)
+      at = std::max(at, undone_ranges[next].second);
+    if (!undo.next(&at, &change)) return {};
+    has_other_change = change.changed_entity().has_value();
+  }
+  return Error{ErrorCode::kTriggerFailed,
+               "The transaction has an undo with {afterTriggers: 'skip'}, so the triggers would miss its other changes "
+               "too. Make those changes in a transaction of their own."};
 }
 
 bool GraphTransaction::has_undo() const { return !state_->undone_ranges.empty(); }

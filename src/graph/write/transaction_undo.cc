@@ -9,6 +9,7 @@ void GraphMutations::State::back_to(const Mark& mark) {
   undo.pop_to(mark.undo, [&](const UndoRecord& record) { undo_one(record); });
   history.invalidate_draft();
   while (!undone_ranges.empty() && undone_ranges.back().second > mark.undo) undone_ranges.pop_back();
+  undos.resize(undone_ranges.size());
   writer.note_writes_in(&terms);  // terms of undone changes stay: at worst others retry needlessly
   truncate_changes(mark.changes);
   while (!additions.empty() && additions.back().offset >= mark.changes) additions.pop_back();
@@ -63,7 +64,7 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
       writer.set_property(r.entity, r.id, r.token, writer.property(r.entity, r.id, r.token), r.old_value());
       break;
     case Kind::kLabels: writer.set_labels(r.id, r.token); break;
-    case Kind::kCatalog: writer.restore_catalog(undo.object_of<CatalogData>(r)); break;
+    case Kind::kCatalogEdit: catalog_editor.undo(r); break;
     case Kind::kCreatedIndex: writer.forget_index(r.token); break;
     case Kind::kDroppedIndex: writer.remember_index(r.token); break;
     case Kind::kIndexEntry: index_builder.undo_entry(r); break;
@@ -91,7 +92,9 @@ void GraphMutations::State::undo_one(const UndoRecord& r) {
     case Kind::kDroppedReceipt: insert_receipt(writer.fork(), writer.meta(), *undo.object_of<Receipt>(r)); break;
     case Kind::kStagedPart: writer.fork().erase(kStagedTable, r.id); break;
     case Kind::kForgottenParts: forgotten_staged.pop_back(); break;
+    case Kind::kCatalog:
     case Kind::kTrimHistory:
+    case Kind::kHoldHistory:
     case Kind::kEraseHistory: break;
   }
 }

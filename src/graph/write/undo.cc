@@ -9,11 +9,8 @@
 #include "base/checksum.h"
 #include "base/work_meter.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/history/commit_selection.h"
 #include "graph/history/event_values.h"
-#include "graph/history/time_limit.h"
 #include "graph/read/pair_unique.h"
-#include "graph/read/stored_format.h"
 
 namespace graft::graph {
 namespace {
@@ -26,7 +23,7 @@ Status set_entity_property(GraphMutations& transaction, EntityRef entity, Proper
 // restore_update() sets any.
 Status withdraw_update(GraphMutations& transaction, const Event& event) {
   GRAFT_TRY(transaction.change_labels(event.entity.id(), event.labels_added, false));
-  const std::vector<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
+  const Definitions<IndexDefinition>& indexes = transaction.view().planning_catalog().indexes();
   for (const auto& [key, old] : event.before) {
     const auto constrains = [key = key](const IndexDefinition& index) {
       return (index.unique || is_pair_unique(index)) && absl::c_linear_search(index.keys, key);
@@ -50,40 +47,48 @@ uint64_t hash_of_property(const Value& value) {
   return checksum64(bytes);
 }
 
-// Returns the commit that has written the present value on purpose, if there is one. In an older format db.undo
-// leaves no mark, so the advice to undo that commit would lead in a circle.
-std::optional<TxId> rewriter_of(const GraphView& view, const UndoScope::LastUpdates& updates, EntityRef entity,
-                                uint32_t token) {
+// Returns the commit that has written the present value on purpose, if there is one.
+std::optional<TxId> rewriter_of(const UndoScope::LastUpdates& updates, EntityRef entity, uint32_t token) {
   const auto last = updates.find(std::pair(entity, token));
   if (last == updates.end() || last->second.is_undo) return std::nullopt;
-  if (!may_write_format(view.unrecorded(), kFormatWithProtectedHistory)) return std::nullopt;
   return last->second.tx;
 }
 
 }  // namespace
 
-Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, uint64_t now_us) {
-  GRAFT_TRY(check_in_window(readable_history(view, now_us), static_cast<int64_t>(tx)));
-  const auto scope = std::make_shared<UndoScope>(std::make_shared<RetainedHistory>(view));
-  scope->oldest_tx = tx;
-  GRAFT_TRY(scope->watched.add_commit(view.reader(), tx));
-  if (scope->watched.changed.empty()) {
-    return Error{
-        ErrorCode::kArgument,
-        fmt::format("Commit {} changed only indexes, constraints or schemas, which an undo leaves alone: create "
-                    "or drop them by their own commands. The database AT {} shows them as they were.",
-                    tx, tx - 1)};
-  }
-  GRAFT_TRY(scope->history->for_each_event(
-      tx, [&](const EncodedEvent& event, TxId by) { return scope->later.add(event, by, LaterEvents::End::kLatest); }));
-  return make(view, tx, scope);
+Status ReversedChanges::add_undo(const storage::PageReader& history, TxId undo) {
+  Event event;
+  return for_each_recorded_event(history, undo - 1, undo, [&](const EncodedEvent& encoded, TxId) -> Status {
+    if (operation_of(encoded.type) != Operation::kUpdate) {
+      whole_.insert(encoded.entity());
+      return {};
+    }
+    if (!decode_event(encoded, Enrichment::kOff, &event)) return damaged_history();
+    for (const auto& [key, old] : event.before) properties_.emplace(event.entity, key);
+    for (const std::vector<LabelId>* labels : {&event.labels_removed, &event.labels_added})
+      for (const LabelId label : *labels) labels_.emplace(event.entity, label);
+    return {};
+  });
 }
 
-Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope) {
-  UndoPlan plan(view, tx, std::move(scope));
+void ReversedChanges::remove_from(Event* event) const {
+  if (event->operation != Operation::kUpdate) return;
+  std::erase_if(event->before, [&](const auto& old) { return properties_.contains({event->entity, old.first}); });
+  for (std::vector<LabelId>* labels : {&event->labels_removed, &event->labels_added})
+    std::erase_if(*labels, [&](LabelId label) { return labels_.contains({event->entity, label}); });
+}
+
+bool ReversedChanges::leaves_nothing_of(const Event& rest) const {
+  if (rest.operation != Operation::kUpdate) return has_whole(rest.entity);
+  return rest.before.empty() && rest.labels_removed.empty() && rest.labels_added.empty();
+}
+
+Result<UndoPlan> UndoPlan::make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope,
+                                const ReversedChanges& reversed) {
+  UndoPlan plan(view, tx, std::move(scope), reversed);
   GRAFT_TRY(for_each_recorded_event(plan.scope_->history->start(), tx - 1, tx, [&](const EncodedEvent& event, TxId) {
     ++plan.event_counts_[static_cast<size_t>(event.type)];
-    return plan.own_.add_event(event);
+    return reversed.has_whole(event.entity()) ? Status() : plan.own_.add_event(event);
   }));
   return plan;
 }
@@ -94,11 +99,12 @@ Result<bool> UndoPlan::next(EventCursor* cursor, Event* event) const {
   const bool more = cursor->next(&encoded) && cursor->tx() == tx_;
   GRAFT_TRY(cursor->status());
   if (more && !decode_event(encoded, Enrichment::kOff, event)) return damaged_history();
+  if (more) reversed_->remove_from(event);
   return more;
 }
 
 bool UndoPlan::has_work(const Event& event) const {
-  return event.operation != Operation::kCreate || exists(event.entity);
+  return !reversed_->leaves_nothing_of(event) && (event.operation != Operation::kCreate || exists(event.entity));
 }
 
 // Reads the graph even if the history shows no later change, so that the read set catches concurrent commits.
@@ -165,7 +171,7 @@ std::optional<UndoConflict> UndoPlan::property_conflict(EntityRef entity, Proper
   const auto found = changes.properties.find(key);
   const bool listed = found != changes.properties.end();
   const bool is_same = listed ? identical(now, found->second.value) : !changes.complete || now.is_null();
-  std::optional<TxId> writer = rewriter_of(*view_, scope_->property_updates, entity, key);
+  std::optional<TxId> writer = rewriter_of(scope_->property_updates, entity, key);
   if (!is_same) writer = listed ? writer_of(entity, key) : changes.existence;
   if (!writer) return std::nullopt;
   return in_the_way(*writer, fmt::format("changed the property `{}` of {}",
@@ -178,7 +184,7 @@ std::optional<UndoConflict> UndoPlan::label_conflict(NodeId node, LabelId label)
   const auto found = changes.labels.find(label);
   const bool listed = found != changes.labels.end();
   const bool is_same = listed ? now == found->second.value : !changes.complete || !now;
-  std::optional<TxId> writer = rewriter_of(*view_, scope_->label_updates, EntityRef::node(node), label);
+  std::optional<TxId> writer = rewriter_of(scope_->label_updates, EntityRef::node(node), label);
   if (!is_same) writer = listed ? found->second.first : changes.existence;
   if (!writer) return std::nullopt;
   return in_the_way(*writer, fmt::format("changed the label `{}` of {}", view_->catalog_data().label_name(label),
@@ -191,7 +197,7 @@ std::optional<Event> UndoPlan::remainder_of(const Event& event) const {
   std::erase_if(rest.before, [&](const auto& old) { return property_conflict(event.entity, old.first).has_value(); });
   for (std::vector<LabelId>* labels : {&rest.labels_removed, &rest.labels_added})
     std::erase_if(*labels, [&](LabelId label) { return label_conflict(event.entity.id(), label).has_value(); });
-  if (rest.before.empty() && rest.labels_removed.empty() && rest.labels_added.empty()) return std::nullopt;
+  if (reversed_->leaves_nothing_of(rest)) return std::nullopt;
   return rest;
 }
 
@@ -285,13 +291,6 @@ Result<UndoVerdict> UndoPlan::judge(bool may_split) {
     if (is_reversed) ++verdict.counts[static_cast<size_t>(event_type(event.entity.kind(), event.operation))];
   }
   return verdict;
-}
-
-Result<EventCounts> UndoPlan::apply(GraphMutations& transaction, uint64_t max_change_bytes) {
-  GRAFT_TRY_ASSIGN(const UndoVerdict verdict, judge(false));
-  if (verdict.conflict) return Error{ErrorCode::kProcedureCallFailed, verdict.conflict->message};
-  GRAFT_TRY(apply(verdict, transaction, max_change_bytes));
-  return verdict.counts;
 }
 
 Status UndoPlan::apply(const UndoVerdict& verdict, GraphMutations& transaction, uint64_t max_change_bytes) const {

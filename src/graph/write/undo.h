@@ -7,14 +7,15 @@
 // one, newest first. A conflict names the first commit that brought about the present state. The last such commit may
 // be an undo, and the advice to undo that one would lead in a circle.
 //
-// In a selection, a later commit is also in the way if it has written the same value anew, unless that commit is an
-// undo. A job's commits lie among many others, and flags and counters often return to an earlier value.
+// A later commit is also in the way if it has written the same value anew, unless that commit is an undo. Flags and
+// counters often return to an earlier value.
 
 #include <memory>
 #include <optional>
 #include <string>
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 
 #include "graph/history/retained_history.h"
 #include "graph/history/rewound_graph.h"
@@ -39,7 +40,7 @@ struct UndoScope {
   LaterEvents later{watched};  // all commits after the one that is undone next
   RewoundGraph state{watched};
 
-  // Only for a selection: among the later commits that stay, the last one that has updated a property or label.
+  // Among the later commits that stay, the last one that has updated a property or label.
   struct LastUpdate {
     TxId tx = 0;
     bool is_undo = false;
@@ -57,6 +58,19 @@ struct UndoScope {
   mutable TxId property_changes_tx = 0, creators_tx = 0;       // the last commit that each map covers
 };
 
+// The changes of a split commit that earlier undos have reversed already.
+class ReversedChanges {
+ public:
+  Status add_undo(const storage::PageReader& history, TxId undo);
+  void remove_from(Event* event) const;
+  bool leaves_nothing_of(const Event& rest) const;  // after remove_from()
+  bool has_whole(EntityRef entity) const { return whole_.contains(entity); }
+
+ private:
+  EntitySet whole_;  // their creation or deletion is reversed
+  absl::flat_hash_set<std::pair<EntityRef, uint32_t>> properties_, labels_;
+};
+
 struct UndoVerdict {
   // For each entity with a conflict: the part of its update that can be reversed, or nullopt if the entity stays.
   using Remainders = absl::flat_hash_map<EntityRef, std::optional<Event>>;
@@ -70,36 +84,32 @@ struct UndoVerdict {
 // Checks and applies the undo of one commit. The work is charged to the WorkMeter.
 class UndoPlan {
  public:
-  // `view` must be unrestricted and outlive the plan. Fails with kArgument if the commit is outside the history window,
-  // or changed no entity.
-  static Result<UndoPlan> make(const GraphView& view, TxId tx, uint64_t now_us);
-  // For a commit that `scope` watches.
-  static Result<UndoPlan> make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope);
+  // For a commit that `scope` watches. `view` must be unrestricted. It and `reversed` must outlive the plan.
+  static Result<UndoPlan> make(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope,
+                               const ReversedChanges& reversed);
 
   TxId tx() const { return tx_; }
   const RewoundGraph& state() const { return scope_->state; }  // on which the undo would work
   EventCursor events() const { return {scope_->history->start(), tx_, 0}; }
   // Decodes the undo data of the commit's next event. Returns false after the last event.
   Result<bool> next(EventCursor* cursor, Event* event) const;
-  // Returns false if the commit created the entity and the entity has since been deleted.
+  // Returns false if the event is reversed already, or if it created an entity that has since been deleted.
   bool has_work(const Event& event) const;
   std::optional<UndoConflict> conflict(const Event& event) const;
   // Checks all events. Call it before conflict() if the commit may be split, since a relationship that stays keeps its
   // nodes too.
   Result<UndoVerdict> judge(bool may_split);
 
-  // Reverses the commit in `transaction`, whose view the plan must have been made with. Returns the counts of reversed
-  // events. Fails with kProcedureCallFailed on a conflict, with kTransactionTooLarge above max_change_bytes (0: no
-  // limit), or with the error of a write. Roll back after any error.
-  Result<EventCounts> apply(GraphMutations& transaction, uint64_t max_change_bytes);
-  // The same after judge(). If the verdict has a conflict, the commit is split.
+  // Reverses the commit in `transaction`, whose view the plan must have been made with. If the verdict has a conflict,
+  // the commit is split. Fails with kTransactionTooLarge above max_change_bytes (0: no limit), or with the error of a
+  // write. Roll back after any error.
   Status apply(const UndoVerdict& verdict, GraphMutations& transaction, uint64_t max_change_bytes) const;
 
  private:
   using LaterChanges = LaterEvents::Changes;
 
-  UndoPlan(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope)
-      : view_(&view), tx_(tx), scope_(std::move(scope)) {}
+  UndoPlan(const GraphView& view, TxId tx, std::shared_ptr<const UndoScope> scope, const ReversedChanges& reversed)
+      : view_(&view), tx_(tx), scope_(std::move(scope)), reversed_(&reversed) {}
   const LaterChanges& later(EntityRef entity) const { return scope_->later.of(entity); }
   bool exists(EntityRef entity) const { return state().exists(*view_, entity); }
   std::optional<UndoConflict> conflict_of_creation(const Event& event) const;
@@ -117,6 +127,7 @@ class UndoPlan {
   const GraphView* view_;
   TxId tx_;
   std::shared_ptr<const UndoScope> scope_;
+  const ReversedChanges* reversed_;
   WatchedEntities own_;  // of commit tx_
   EventCounts event_counts_{};
   absl::flat_hash_map<RelationshipId, UndoConflict> kept_relationships_;  // created by a commit that is split

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -61,6 +62,7 @@ void UndoLog::push(const UndoRecord& record, const Value& old_value) {
 
 void UndoLog::push(UndoRecord::Kind kind, std::shared_ptr<const void> object) {
   GRAFT_CHECK(kind >= UndoRecord::Kind::kCatalog);
+  if (kind == UndoRecord::Kind::kCatalog) GRAFT_CHECK(!std::exchange(has_catalog_, true));
   objects_.push_back(std::move(object));
   push({.kind = kind, .id = objects_.size() - 1});
 }
@@ -93,6 +95,7 @@ void UndoLog::pop_to(Position position, absl::FunctionRef<void(const UndoRecord&
     for (const UndoRecord& newest : std::views::reverse(records)) {
       visit(newest);
       if (newest.kind >= UndoRecord::Kind::kCatalog) objects_.pop_back();
+      if (newest.kind == UndoRecord::Kind::kCatalog) has_catalog_ = false;
     }
     bytes_.truncate(from);
   }
@@ -101,6 +104,7 @@ void UndoLog::pop_to(Position position, absl::FunctionRef<void(const UndoRecord&
 void UndoLog::clear() {
   bytes_.truncate(0);
   objects_.clear();
+  has_catalog_ = false;
 }
 
 }  // namespace graft::graph

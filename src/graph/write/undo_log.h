@@ -37,7 +37,10 @@ struct UndoRecord {
     kCopiedGraph,   // `id` is the root of the copy
     kTrimHistory,   // token: a HistoryRequest. Takes effect at the commit
     kEraseHistory,  // id: the last txId to erase. Takes effect at the commit
-    kCatalog,       // this and the following kinds carry an object (UndoLog::object_of), indexed by `id`
+    kHoldHistory,   // id, start and end: the fields of a HistoryHold. Takes effect at the commit
+    // The following kinds carry an object (UndoLog::object_of), indexed by `id`.
+    kCatalog,  // the catalog before its first edit, for the history
+    kCatalogEdit,
     kSortedBuild,
     kDropAll,
     kExchangedGraph,
@@ -62,6 +65,7 @@ class UndoLog {
   void push(const UndoRecord& record, const Value& old_value = {});
   void push(UndoRecord::Kind kind, std::shared_ptr<const void> object);
   Position end() const { return bytes_.end(); }
+  bool has_catalog() const { return has_catalog_; }  // a record of the kind kCatalog, of which there is at most one
 
   // Reads the record at *at and advances *at. Returns false at the end. The record is valid until the log changes.
   bool next(Position* at, UndoRecord* record) const;
@@ -80,6 +84,7 @@ class UndoLog {
  private:
   ChunkedBytes bytes_;
   std::vector<std::shared_ptr<const void>> objects_;
+  bool has_catalog_ = false;
   std::string encoded_;  // a reusable buffer for push()
 };
 

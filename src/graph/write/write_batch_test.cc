@@ -15,7 +15,7 @@ class BatchScript {
     types_ = {t_->type("A"), t_->type("B")};
     keys_ = {t_->property_key("unique"), t_->property_key("shared"), t_->property_key("second")};
     EXPECT_TRUE(t_->create_constraint({.name = "u", .label_or_type = label_, .keys = {keys_[0]}}).ok());
-    unique_ = t_->view().catalog().constraints()[0].backing_index;
+    unique_ = t_->view().catalog().constraints().begin()->backing_index;
     pair_ = t_->create_index({.name = "pair", .labels_or_types = {label_}, .keys = {keys_[1], keys_[2]}}).value();
     for (int i = 0; i < 400; ++i) nodes_.push_back(t_->create_node({&label_, 1}, {}).value());
     if (seed % 2 == 0) {  // adjacency lists that contain this node need wide ids

@@ -64,6 +64,11 @@ void GraphWriter::load_description() {
 
 GraphWriter::~GraphWriter() = default;
 
+// Sharing a catalog of the writer's own would make the next change retire it, and so keep one copy for each commit.
+std::shared_ptr<const CatalogData> GraphWriter::catalog_snapshot() const {
+  return graph_.catalog.use_count() > 1 ? graph_.catalog : std::make_shared<CatalogData>(*graph_.catalog);
+}
+
 CatalogData& GraphWriter::edit_catalog() {
   if (graph_.catalog.use_count() > 1) {
     retired_.push_back(graph_.catalog);

@@ -48,9 +48,10 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   // Records the keys of added and removed index entries there; null: nowhere.
   void note_writes_in(WriteSet* terms) { terms_ = terms; }
   const CatalogData& catalog() const { return *graph_.catalog; }
-  std::shared_ptr<const CatalogData> shared_catalog() const { return graph_.catalog; }
+  std::shared_ptr<const CatalogData> catalog_snapshot() const;  // later changes do not reach it
   const LabelSets& label_sets() const { return *graph_.label_sets; }
   CatalogData& edit_catalog();
+  void remove_from_catalog(const CatalogEntry& entry) { retired_.push_back(edit_catalog().remove(entry)); }
   void restore_catalog(std::shared_ptr<const CatalogData> catalog);
 
   // limited: a new set is refused when the page of the label sets is full.
@@ -173,8 +174,8 @@ class GraphWriter {  // many methods: one change keeps all tables of a fork cons
   WriteSet* terms_ = nullptr;
   ReplayCost cost_{0};
   mutable uint8_t writable_format_ = 0;  // the newest one; 0: not looked up yet
-  // Catalogs that were shared when changed: views may keep reading the old ones until the flush.
-  std::vector<std::shared_ptr<const CatalogData>> retired_;
+  // Catalogs that were shared when changed, and removed definitions. A running statement may still refer to them.
+  std::vector<std::shared_ptr<const void>> retired_;
   bool catalog_changed_ = false, label_sets_changed_ = false;
   uint64_t unwritten_label_set_bytes_ = 0;
   IndexKey key_before_, key_after_;  // only keep their buffers

@@ -84,7 +84,7 @@ TEST_F(CommitAdmissionTest, ABuildFailsWhenTheDatabaseIsFull) {
             "");
   ASSERT_TRUE(eventually([&] { return graph::schema_tasks(view().catalog()).empty(); }));
   const graph::GraphView now = view();
-  const graph::IndexDefinition& index = now.catalog().indexes().at(0);
+  const graph::IndexDefinition& index = *now.catalog().indexes().begin();
   EXPECT_EQ(index.state, graph::IndexState::kFailed);
   EXPECT_NE(index.failure.find("is full"), std::string::npos);
   EXPECT_EQ(graph::recompute_state_sums(now), graph::state_sums(now));

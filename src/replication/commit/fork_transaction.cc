@@ -308,7 +308,9 @@ const graph::ReadSet& ForkTransaction::read_set() const {
 Status ForkTransaction::replay_on(graph::GraphTransaction& head, std::string_view change_set,
                                   std::span<const graph::Addition> additions) {
   head.restrict(transaction_->view().access());
-  return head.replay(change_set, true, additions);
+  GRAFT_TRY(head.replay(change_set, true, additions));
+  head.adopt_undos(transaction_->undos());
+  return {};
 }
 
 }  // namespace graft::replication

@@ -99,6 +99,7 @@ void LargeCommit::replay_on_new_fork() {
     // Without these reads, a store of an unchanged value would become a write that the reservation does not cover.
     fork().read_set()->add(read_set_);
     on_fork_ = fork().replay(graph::apply_staged(staged_), true).ok();
+    fork().adopt_undos(transaction_->graph().undos());
     hold_fork();
   }
   new_forks_left_ = on_fork_ ? new_forks_left_ - 1 : 0;

@@ -79,8 +79,8 @@ TEST_F(SchemaBuilderTest, AConstraintIsAnsweredWhenItHolds) {
   EXPECT_EQ(outcome->counters.constraints_added, 1u);
   GraphView now = view(node(0));
   ASSERT_EQ(now.catalog().indexes().size(), 1u);
-  EXPECT_EQ(now.catalog().indexes()[0].state, IndexState::kOnline);
-  EXPECT_EQ(now.index_entries(now.catalog().indexes()[0].id), static_cast<uint64_t>(kPeople));
+  EXPECT_EQ(now.catalog().indexes().begin()->state, IndexState::kOnline);
+  EXPECT_EQ(now.index_entries(now.catalog().indexes().begin()->id), static_cast<uint64_t>(kPeople));
   auto duplicate = node(0).write(create_people(5, 1, 0));
   ASSERT_FALSE(duplicate.ok());
   EXPECT_EQ(duplicate.error().code, ErrorCode::kConstraintViolation);
@@ -116,7 +116,7 @@ TEST_F(SchemaBuilderTest, ARuleThatIsBrokenByWhatExistsFailsAndIsGone) {
   EXPECT_EQ(bad.error().code, ErrorCode::kConstraintCreationFailed);
   EXPECT_NE(bad.error().message.find("must have the property `name`"), std::string::npos) << bad.error().message;
   ASSERT_EQ(view(node(0)).catalog().constraints().size(), 1u);
-  EXPECT_FALSE(view(node(0)).catalog().constraints()[0].validating);
+  EXPECT_FALSE(view(node(0)).catalog().constraints().begin()->validating);
 }
 
 TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
@@ -138,8 +138,8 @@ TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
     Status status = online.get();
     ASSERT_TRUE(status.ok()) << status.error().message;
     ASSERT_EQ(view(*n).catalog().indexes().size(), 1u);
-    EXPECT_EQ(view(*n).catalog().indexes()[0].state, IndexState::kOnline);
-    EXPECT_EQ(view(*n).index_entries(view(*n).catalog().indexes()[0].id), static_cast<uint64_t>(kPeople));
+    EXPECT_EQ(view(*n).catalog().indexes().begin()->state, IndexState::kOnline);
+    EXPECT_EQ(view(*n).index_entries(view(*n).catalog().indexes().begin()->id), static_cast<uint64_t>(kPeople));
   }
   ASSERT_TRUE(
       eventually([&] { return nodes_[0]->sums() == nodes_[1]->sums() && nodes_[1]->sums() == nodes_[2]->sums(); }));
@@ -148,7 +148,7 @@ TEST_F(SchemaBuilderTest, ANewLeaderGoesOn) {
 TEST_F(SchemaBuilderTest, ADroppedIndexFailsOnlyTheWaitThatNeedsIt) {
   found(1, kPeople - 1);
   ASSERT_TRUE(node(0).write(create_index()).ok());
-  const graph::IndexId index = view(node(0)).catalog().indexes().at(0).id;
+  const graph::IndexId index = view(node(0)).catalog().indexes().begin()->id;
   ASSERT_TRUE(node(0).write(work([](graph::GraphTransaction& t) { return t.drop_index("by_id"); })).ok());
   auto wait = [&](const graph::SchemaTask& task) {
     Awaited<Status> ended;
@@ -195,7 +195,7 @@ TEST_F(SchemaBuilderTest, AJoinedBuildOutlivesItsWaitersAndGivesThemItsOutcome) 
   ASSERT_TRUE(node(0).start().ok());
   for (int first = 0; first < kPeople; first += 1000) ASSERT_TRUE(leader().write(create_people(first, 1000, 17)).ok());
   const auto join =
-      work([](graph::GraphTransaction& t) { return t.join_build(t.view().catalog().constraints().at(0)); });
+      work([](graph::GraphTransaction& t) { return t.join_build(*t.view().catalog().constraints().begin()); });
   Awaited<Result<CommitOutcome>> first;
   node(0).replica().autocommit(create_unique(), first.callback());
   ASSERT_TRUE(eventually([&] { return !view(node(0)).catalog().constraints().empty(); }));

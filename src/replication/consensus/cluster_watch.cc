@@ -47,6 +47,8 @@ std::string ClusterWatch::address_remark(const std::vector<Member>& members) con
       describe(*recorded), describe(self), self.id, self.ip, self.bolt_port, self.bolt_raft_port);
 }
 
+bool has_users(const graph::GraphView& view) { return !view.system_records(graph::user_key("")).empty(); }
+
 void ClusterWatch::on_leadership() {
   GRAFT_CHECK(role_.is_current());
   const ClusterView cluster = board_.cluster();
@@ -71,10 +73,10 @@ void ClusterWatch::found_cluster() {
       member.incarnation = founder->second;
       set_member(transaction, member);
     }
-    const bool has_users = !transaction.view().system_records(graph::user_key("")).empty();  // from a seed
-    if (!has_users && !options_.default_password_record.empty())
+    if (has_users(transaction.view())) return {};
+    if (!options_.default_password_record.empty())
       transaction.set_system_record(kDefaultUserKey, options_.default_password_record);
-    if (!has_users && options_.default_password_is_public)
+    if (options_.default_password_is_public)
       transaction.set_system_record(kUnusedPasswordKey, options_.default_password_record);
     return {};
   };

@@ -15,6 +15,8 @@
 
 namespace graft::replication {
 
+bool has_users(const graph::GraphView& view);  // before the cluster is founded, only a seed can
+
 // Publishes the cluster's records, as applied here, to the status board. A cluster's first leader writes them. Apply
 // role.
 class ClusterWatch {

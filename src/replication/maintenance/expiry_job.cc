@@ -17,20 +17,13 @@ constexpr size_t kExpiryLooksAtOnce = 1024;     // databases
 constexpr size_t kMaxSkippedEntities = 10'000;  // of one index
 constexpr env::Duration kRetrySkippedAfter = std::chrono::minutes(1);
 
-// This metadata lets readers of the history and of change streams distinguish expiry from deletions by users.
-Author expiry_author() {
-  auto author = std::make_shared<graph::CommitAuthor>();
-  graph::encode_value(graph::Value::map({{"graft.expiry", graph::Value::boolean(true)}}), &author->metadata);
-  return author;
-}
-
 }  // namespace
 
 // A slice looks for expired entities on the head, so an entity whose timestamp was just refreshed is not deleted.
 class ExpiryJob::Deletion final : public SlicedWork {
  public:
   explicit Deletion(ExpiryJob& owner) : owner_(owner) {
-    author = expiry_author();
+    author = std::make_shared<graph::CommitAuthor>(graph::expiry_author());
     origin = LaneJob::Origin::kClient;
   }
 

@@ -9,7 +9,7 @@
 
 namespace graft::replication {
 
-const FormatVersion kNewestFormat = 10 + GRAFT_FORMATS_AHEAD;
+const FormatVersion kNewestFormat = 11 + GRAFT_FORMATS_AHEAD;
 
 std::string describe_old_program(FormatVersion newest) {
   return fmt::format(

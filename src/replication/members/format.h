@@ -18,6 +18,7 @@
 //      unused symbol tables are freed; open transactions continue on the next leader
 //   9  the history records which statement a batch belongs to; properties hold maps and nested lists
 //  10  an undo protects the history; the privilege READ HISTORY
+//  11  closed rules share their keys; the history records all that a commit has undone, and whether triggers see it
 
 #include <cstdint>
 #include <string>
@@ -30,7 +31,7 @@ using FormatVersion = uint8_t;
 
 inline constexpr FormatVersion kOldestFormat = 1;
 // The format of the previous release, which is the oldest release whose members can run beside this one.
-inline constexpr FormatVersion kPreviousFormat = 9;
+inline constexpr FormatVersion kPreviousFormat = 10;
 extern const FormatVersion kNewestFormat;  // that this program reads and writes
 
 // Explains that a program which reads formats up to `newest` is too old to be a member, and gives the steps.

@@ -69,6 +69,7 @@ class MemberFiles {
   // Why this member may have forgotten promises; empty: it vouches for its files.
   const std::string& doubt() const { return start_->record().doubt; }
   raft::LogIndex applied_index() const { return store_->durable_meta().applied_index; }  // has_state()
+  storage::VersionRef applied() const { return store_->applied(); }                      // until the store is taken
   bool has_state() const { return store_ != nullptr && store_->durable_meta().applied_index != 0; }
 
   // ---- initialization; no state exists yet

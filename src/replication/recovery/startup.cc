@@ -56,7 +56,9 @@ void Startup::take_step() {
   if (auto* wait_step = std::get_if<Bootstrap::Wait>(&step)) {
     wait(wait_step->reason);
   } else if (auto* prepare_step = std::get_if<Bootstrap::Prepare>(&step)) {
-    prepare(prepare_step->founders);
+    const Status allowed = host_.check_may_found();
+    if (allowed.ok()) prepare(prepare_step->founders);
+    else finish(allowed, {});
   } else if (auto* found = std::get_if<Bootstrap::Found>(&step)) {
     finish(files_.found(listed_, found->founders), {});
   } else if (auto* register_step = std::get_if<Bootstrap::Register>(&step)) {

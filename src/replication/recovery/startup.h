@@ -16,9 +16,11 @@
 
 namespace graft::replication {
 
-class StartupHost {  // called on the raft role, once
+class StartupHost {  // called on the raft role
  public:
   virtual ~StartupHost() = default;
+  virtual Status check_may_found() const = 0;
+  // Only one of the following is called, and once.
   // The files are ready. members: of the cluster that admitted this node; empty: it has founded one.
   virtual void on_started(const std::vector<Member>& members) = 0;
   virtual void on_startup_failed(Error error) = 0;

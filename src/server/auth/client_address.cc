@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 
 #include "env/host.h"
@@ -27,6 +28,23 @@ std::string client_address(std::string peer, std::string_view forwarded_for, con
     peer = forwarded.find(':') == std::string::npos ? forwarded : "[" + forwarded + "]";
   }
   return peer;
+}
+
+std::vector<std::string> hops_of(std::string_view peer, const env::WebHeaders& headers) {
+  std::vector<std::string> hops = listed_addresses(headers.forwarded_for + "," + headers.real_ip);
+  // Quotes do not protect a separator, since a client could leave one open to swallow the proxy's own entry.
+  const std::vector<std::string> pairs = absl::StrSplit(headers.forwarded, absl::ByAnyChar(",; \t"));
+  for (std::string pair : pairs) {
+    std::erase(pair, '"');
+    if (absl::StartsWithIgnoreCase(pair, "for=")) hops.push_back(pair.substr(pair.find('=') + 1));
+  }
+  hops.emplace_back(peer);
+  for (std::string& hop : hops) {
+    std::string ip = env::canonical_ip(hop);
+    if (ip.empty()) ip = env::ip_of_peer(hop);  // with a port, or in brackets
+    if (!ip.empty()) hop = std::move(ip);
+  }
+  return hops;
 }
 
 }  // namespace graft::server

@@ -20,6 +20,7 @@ constexpr KnownDriver kKnownDrivers[] = {
     {"neo4j-jdbc/", {.follows_routing_table = false}},
     {kTransactionalApiProduct, {.session_per_request = true, .reads_whole_entities = true}},
     {kQueryApiProduct, {.session_per_request = true}},
+    {kTuGraphApiProduct, {.session_per_request = true, .is_tugraph_client = true}},
 };
 
 }  // namespace

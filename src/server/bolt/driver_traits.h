@@ -26,11 +26,13 @@ struct DriverTraits {
   bool reads_whole_entities = false;  // see ValueFormat
   // A summary's `db` has the moment of a past state, and is null if a read has used several graphs.
   bool reads_graph_of_result = false;
+  bool is_tugraph_client = false;  // see StatementSetting
 };
 
 // The bolt_agent of the Query API, whose user_agent is that of its HTTP client.
 inline constexpr std::string_view kQueryApiProduct = "graft-query-api";
 inline constexpr std::string_view kTransactionalApiProduct = "graft-transactional-api";
+inline constexpr std::string_view kTuGraphApiProduct = "graft-tugraph-api";
 
 // Identifies the driver by bolt_agent, which applications cannot override, and falls back to user_agent.
 DriverTraits driver_traits(const HelloRequest& hello);

@@ -107,6 +107,8 @@ lgraph_server --temporary [--KEY VALUE ...]
 Environment:
 
   GRAFT_PASSWORD   the first password of admin; replaces the public one until a client has used that
+  GRAFT_REQUIRE_PASSWORD
+                   if set, a server that other machines can reach founds no cluster with the public password
   GRAFT_RUN_AS     a user: started by root, the server gives its folders to that user and runs as that user
 
 Examples:

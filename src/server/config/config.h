@@ -45,7 +45,8 @@ struct Config {
   bool require_password_change = false;
   bool enable_ip_check = false;
   std::string trusted_proxies;
-  bool is_temporary = false;  // no key, but the flag --temporary
+  bool is_temporary = false;        // no key, but the flag --temporary
+  bool needs_own_password = false;  // no key, but the variable GRAFT_REQUIRE_PASSWORD
   std::vector<OidcProvider> oidc;
   std::string dialect = "cypher";
   std::string ssl_auth = "false";

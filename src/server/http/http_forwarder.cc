@@ -24,6 +24,11 @@ std::string forwarded_head(const env::HttpReader& request, const BaseUrl& base) 
     if (const std::string_view value = request.header(name); !value.empty())
       head += fmt::format("{}: {}\r\n", name, value);
   }
+  const env::WebHeaders web = request.web_headers();  // the other member checks the login
+  for (const auto& [name, value] : {std::pair("X-Forwarded-For", web.forwarded_for),
+                                    std::pair("Forwarded", web.forwarded), std::pair("X-Real-IP", web.real_ip)}) {
+    if (!value.empty()) head += fmt::format("{}: {}\r\n", name, value);
+  }
   head += fmt::format("X-Forwarded-Host: {}\r\nX-Forwarded-Proto: {}\r\n", base.authority, base.scheme);
   return head + "Transfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n";
 }

@@ -170,8 +170,7 @@ std::shared_ptr<HttpResponder> QueryApi::respond(const env::HttpReader& request,
                  body->form,
                  *response,
                  std::string(request.header("Idempotency-Key"))};
-  head.web = {std::string(request.header("Origin")), std::string(request.header("Host")),
-              std::string(request.header("X-Forwarded-For"))};
+  head.web = request.web_headers();
   if (api->transactional) {
     head.access_mode = request.header("Access-Mode");
     head.bookmarks = request.header("Bookmarks");

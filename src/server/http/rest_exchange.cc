@@ -68,8 +68,7 @@ RestExchange::RestExchange(std::shared_ptr<RestServices> services, RestRoute rou
       reply_(reply),
       target_(fmt::format("{} {}", request.method(), request.path())),
       user_agent_(request.header("User-Agent")),
-      web_{std::string(request.header("Origin")), std::string(request.header("Host")),
-           std::string(request.header("X-Forwarded-For"))},
+      web_(request.web_headers()),
       token_(bearer_token(request.header("Authorization"))) {}
 
 // If the statement is still here, the client has left or has got an error, and may resend the request.
@@ -106,7 +105,7 @@ void RestExchange::log_in(std::string_view password) {
   client_ = std::make_unique<LocalBoltClient>(services_->http.io, services_->http.accept, reply_.peer(), web_);
   client_->set_listener(
       [weak = weak_from_this()] { resume(weak, [](RestExchange& self) { self.read_login_replies(); }); });
-  client_->ask(http_hello(user_agent_, kQueryApiProduct));
+  client_->ask(http_hello(user_agent_, kTuGraphApiProduct));
   client_->ask(LocalBoltClient::request("LOGON", {Value::map({{"scheme", Value::string("basic")},
                                                               {"principal", Value::string(login_.user)},
                                                               {"credentials", Value::string(password)}})}));

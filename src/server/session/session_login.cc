@@ -200,6 +200,7 @@ void SessionLogin::logged_in(User user) {
   setting_.user = std::move(user.name);
   setting_.external = std::move(user.external);
   setting_.format = session_.format_;
+  setting_.is_tugraph_client = session_.driver_.is_tugraph_client;
   setting_.client = client();
   setting_.password_expired = user.has_default_password && services_.require_password_change;
   if (const Status taken = take_identity(); !taken.ok()) return session_.fail_and_close(taken.error());

@@ -102,7 +102,7 @@ Status choose_database(const graph::GraphView& newest, std::string_view name, St
   if (choice->system)
     return choice->homeless.value_or(Error{ErrorCode::kArgument, "The database 'system' has no history."});
   GRAFT_TRY(graph::check_has_graph(choice->record));
-  if (setting->rights != nullptr) GRAFT_TRY(setting->rights->check_history(newest));
+  if (setting->rights != nullptr) GRAFT_TRY(setting->rights->check_history());
   if (graph::find_snapshot(newest, choice->number(), moment)) {
     choice->moment = graph::Value::string(moment);
   } else {
@@ -129,7 +129,7 @@ Status renew_rights(const graph::GraphView& newest, StatementSetting* setting) {
   const graph::AccessRights& rights = *setting->rights;
   if (rights.unlimited() || (rights.is_active() && setting->database->system)) return {};
   GRAFT_TRY(rights.check_access());
-  return setting->database->is_past() ? rights.check_history(newest) : Status();
+  return setting->database->is_past() ? rights.check_history() : Status();
 }
 
 Status renew_setting(StatementSetting* setting) {

@@ -12,7 +12,7 @@
 
 #include "base/mutex.h"
 #include "graph/access/database_records.h"
-#include "graph/access/denials.h"
+#include "graph/write/databases/database_description.h"
 #include "graph/write/databases/graph_copy.h"
 
 namespace graft::replication {
@@ -25,10 +25,9 @@ struct SharedServices;
 
 // One copy in progress. The copy counts as running until this object is destroyed or given_up is set.
 struct RunningCopy {
-  std::shared_ptr<const graph::GraphView> source;
-  std::optional<graph::DatabaseNo> root;  // set instead of `source` for a copy that shares pages (cypher::DatabaseCopy)
-  std::string source_name;
-  graph::Denials denials;  // of the source when the copy began, in case it is dropped meanwhile
+  graph::DatabaseNo root = 0;                                     // of the source, which is a database or a snapshot
+  std::shared_ptr<const graph::GraphView> source;                 // its past state; null for a copy that shares pages
+  std::shared_ptr<const graph::DatabaseDescription> description;  // once the target exists
   graph::ReceiptFilter receipts;
   graph::DatabaseNo first_possible_target = 0;
   std::atomic<graph::DatabaseNo> target = 0;  // 0: not known yet

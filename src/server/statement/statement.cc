@@ -12,7 +12,13 @@ namespace {
 
 constexpr uint64_t kUnchargedPlanBytes = 256 << 10;
 
-Result<Prepared> charged(Prepared plan, const StatementSetting& setting) {
+// Checks that the client may use the plan, and charges the plan's memory.
+Result<Prepared> admit_plan(Prepared plan, const StatementSetting& setting) {
+  if (setting.is_tugraph_client && plan->needs_dialect()) {
+    return Error{ErrorCode::kSemantic,
+                 "substring() counts from 1 in TuGraph, and from 0 in Cypher. Choose one: set \"dialect\" to "
+                 "\"tugraph\" or \"cypher\" in the configuration of all members."};
+  }
   if (plan->memory_bytes() <= kUnchargedPlanBytes) return plan;
   const auto held = std::make_shared<std::pair<Prepared, cypher::MemoryShare>>(std::move(plan), setting.new_share());
   if (!held->second.resize(held->first->memory_bytes())) return held->second.refusal("the plan of this query");
@@ -81,7 +87,7 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
   cypher::QueryEngine& engine = setting.services->engine;
   const bool entity_parameters = setting.is_stored;
   if (Prepared known = engine.find_prepared(statement.text, view, entity_parameters))
-    return charged(std::move(known), setting);
+    return admit_plan(std::move(known), setting);
   if (role == RunOn::kIo) return Prepared();
   if (!setting.services->quarantine->empty())
     GRAFT_TRY(check_quarantine(setting, cypher::statement_fingerprint(statement.text)));
@@ -94,7 +100,7 @@ Result<Prepared> prepare(const StatementSetting& setting, const Statement& state
     if (role == RunOn::kControl && error->code == ErrorCode::kTimeout) return Prepared();
     return to_error(*error);
   }
-  return charged(std::get<Prepared>(std::move(prepared)), setting);
+  return admit_plan(std::get<Prepared>(std::move(prepared)), setting);
 }
 
 cypher::ExecutionOptions execution_options(const StatementSetting& setting, const Statement& statement,

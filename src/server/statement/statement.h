@@ -142,6 +142,7 @@ struct StatementSetting {
   };
   MemoryLimit memory_limit() const;  // of one statement
   bool is_stored = false;            // the statement is a trigger or job, and `user` is its owner
+  bool is_tugraph_client = false;    // it uses TuGraph's REST API, and so may expect TuGraph's dialect
   bool must_change_password() const {
     if (is_stored) return false;
     return password_expired || (rights != nullptr && impersonator.empty() && rights->password_change_required());

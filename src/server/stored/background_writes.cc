@@ -163,7 +163,7 @@ class AfterTriggerRun final : public BackgroundRun {
     GRAFT_TRY_ASSIGN(const bool has_event, stream.next());
     if (!has_event) return graph::current_cursor(view);
     graph::StreamCursor reached = stream.cursor();
-    if (progress.skips(reached.tx) || graph::is_trigger_author(stream.origin().author)) {
+    if (progress.skips(reached.tx) || !graph::fires_after_triggers(stream.origin().author)) {
       reached.seq = graph::StreamCursor::kEndOfCommit;
       return reached;
     }

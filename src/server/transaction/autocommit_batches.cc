@@ -22,7 +22,6 @@ class ReplicaBatch final : public cypher::BatchTransaction {
   std::unique_ptr<replication::ForkTransaction> take() { return std::move(transaction_); }
   replication::Author author(graph::CommitAuthor statements) const {
     statements.batch = origin_;
-    statements.batch.undone_tx = undone_tx;
     return std::make_shared<const graph::CommitAuthor>(std::move(statements));
   }
 

@@ -41,7 +41,8 @@ class CopyStep final : public replication::ClientWrite {
 
   Result<Outcome> run(graph::GraphTransaction& transaction, Budget) override {
     std::shared_ptr<const graph::AccessRights> rights;
-    if (setting_.rights != nullptr) rights = setting_.rights_in(copy_->source_name, transaction.view().unrecorded());
+    if (setting_.rights != nullptr)
+      rights = setting_.rights_in(copy_->description->source, transaction.view().unrecorded());
     GRAFT_TRY(check_may_copy(rights.get()));
     if (is_last()) {
       GRAFT_TRY(open(transaction, rights.get()));
@@ -65,19 +66,22 @@ class CopyStep final : public replication::ClientWrite {
     graph::DatabaseRecord opened = *unfinished;
     const bool replaces = opened.name.ends_with(graph::kCopyingSuffix);
     if (replaces) opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
-    for (const graph::Denials& denials :
-         {copy_->denials, graph::denials_for_copy(transaction.view(), copy_->source_name)})
-      GRAFT_TRY(graph::inherit_denials(transaction, denials, copy_->source_name, opened.name));
-    if (!replaces) return graph::open_with_content(transaction, opened, transaction.view());
-    GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
-    GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
-    if (!replaced) {  // the drop also removed the DENY privileges that would have protected the copy
-      return Error{ErrorCode::kDatabaseNotFound,
-                   fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
+    if (replaces) {
+      GRAFT_TRY(check_may_manage(rights, graph::PrivilegeAction::kDropDatabase));
+      GRAFT_TRY_ASSIGN(const auto replaced, graph::database_to_replace(transaction.view(), *unfinished, opened.name));
+      if (!replaced) {  // the drop also removed the DENY privileges that would have protected the copy
+        return Error{ErrorCode::kDatabaseNotFound,
+                     fmt::format("The database '{}' was dropped before its replacement was complete.", opened.name)};
+      }
     }
+    // The options of the copy and the denials of its source may have changed since the copy began.
+    graph::DatabaseDescription description = *copy_->description;
+    description.options = unfinished->options;
+    description.denials.append_range(graph::denials_for_copy(transaction.view(), description.source));
     const auto now_ms = static_cast<uint64_t>(retention_start(setting_.services->clock, setting_.services->replica) /
                                               std::chrono::milliseconds(1));
-    return graph::swap_in(transaction, *unfinished, std::move(opened), transaction.view(), {setting_.user, now_ms});
+    return graph::finish_database(transaction, *unfinished, std::move(opened), description, transaction.view(),
+                                  {setting_.user, now_ms});
   }
 
   const std::shared_ptr<const RunningCopy> copy_;
@@ -101,10 +105,8 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
     GRAFT_TRY_ASSIGN(copy->root, snapshot_root(graph::GraphView(version), source));
     return copy;
   }
-  if (!source.is_past()) {
-    copy->root = source.number();
-    return copy;
-  }
+  copy->root = source.number();
+  if (!source.is_past()) return copy;
   GRAFT_TRY_ASSIGN(copy->source, past_for_copy(setting, statement, setting.bound(version)));
   const graph::TxId moment = graph::read_history_state(copy->source->reader()).last_tx;
   const graph::GraphView present(setting.bound(version));
@@ -112,8 +114,6 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
   if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
     for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
   }
-  copy->source_name = source.record.name;
-  copy->denials = graph::denials_for_copy(graph::GraphView(version), source.record.name);
   copy->first_possible_target = graph::database_counts(graph::GraphView(version)).last_number + 1;
   setting.services->copies->add(copy);
   return copy;
@@ -157,7 +157,8 @@ class AutocommitStatement::Copy final : public SteppedWrite {
 
   void create_target(std::shared_ptr<RunningCopy> copy) {
     copy_ = std::move(copy);
-    owner_->statement_.copy = std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.root = copy_->root});
+    owner_->statement_.copy =
+        std::make_shared<cypher::DatabaseCopy>(cypher::DatabaseCopy{.source = copy_->root, .past = copy_->source});
     // An earlier attempt may still occupy the name.
     drop_abandoned_copies([this, self = shared_from_this()](const Outcome& cleaned) {
       if (cleaned.ok()) return owner_->write([this, self](const Outcome& created) { return fill_target(created); });
@@ -168,12 +169,13 @@ class AutocommitStatement::Copy final : public SteppedWrite {
 
   // Returns false if the statement has not created an unfinished database.
   bool fill_target(const Outcome& created) {
-    const std::optional<graph::DatabaseNo> target = owner_->statement_.copy->target;
-    if (!created.ok() || !target) {
+    cypher::DatabaseCopy& command = *owner_->statement_.copy;
+    if (!created.ok() || !command.target) {
       release_source();
       return false;
     }
-    copy_->target = *target;
+    copy_->description = command.description;
+    copy_->target = *command.target;
     counters_ = created->counters;
     run_step();
     return true;
@@ -207,6 +209,7 @@ class AutocommitStatement::Copy final : public SteppedWrite {
 
   // Freeing a past version may take long.
   void release_source() {
+    owner_->statement_.copy->past = nullptr;
     owner_->services_.worker.post([copy = std::exchange(copy_, nullptr), step = std::exchange(step_, nullptr)] {});
   }
 

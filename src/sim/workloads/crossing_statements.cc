@@ -114,13 +114,15 @@ const Grammar kCrossingGrammar = {
       "MATCH (n:Item), (m) UNWIND range(1, 200) AS i WITH n, sum(i) AS total SET n.note = total",
       "UNWIND range(1, 40) AS i CREATE (:Extra {id: i, note: 'some words about ' + i})",
       "UNWIND [1, 0] AS i CREATE (:Item {id: 100 / i})",
-      "CALL db.history() YIELD txId WITH txId SKIP #n % 2 LIMIT 1 CALL db.undo(txId) YIELD nodesReverted RETURN *",
+      ("CALL db.history() YIELD txId WITH txId SKIP #n % 2 LIMIT 1 CALL db.undo(txId, #triggers) "
+       "YIELD nodesReverted RETURN *"),
       "CALL db.snapshot.create('#snapshot')", "CALL db.snapshot.create('#snapshot', {keep: '1s'})",
       "CALL db.snapshot.restore('#snapshot')", "#project"}},
     {"project",
      {"CALL gds.graph.drop('projected', false) YIELD graphName WITH count(*) AS dropped "
       "CALL gds.graph.project('projected', 'Item', {LINK: {orientation: '#orientation', properties: 'score'}}, "
       "{nodeProperties: 'score'}) YIELD nodeCount AS projected RETURN projected"}},
+    {"triggers", {"{afterTriggers: 'fire'}", "{afterTriggers: 'skip'}", "{}"}},
     {"orientation", {"NATURAL", "UNDIRECTED"}},
     {"types",
      {"CALL db.createVertexLabel('Typed', 'id', 'id', 'INT64', false, 'name', 'STRING', true, 'hidden', 'STRING', "
@@ -133,7 +135,7 @@ const Grammar kCrossingGrammar = {
      {"MATCH (n:#label) CALL (n) { SET n.#key = #value } IN TRANSACTIONS OF #n ROWS",
       "MATCH (n:Extra) CALL (n) { DETACH DELETE n } IN TRANSACTIONS OF 7 ROWS ON ERROR CONTINUE",
       ("CALL db.history() YIELD statementId WITH max(statementId) AS id WHERE id > 0 "
-       "CALL db.undo.statement(id) YIELD batchesUndone RETURN *")}},
+       "CALL db.undo.statement(id, #triggers) YIELD batchesUndone RETURN *")}},
     {"read",
      {"MATCH (n) OPTIONAL MATCH (n)-[r]-() RETURN n, r LIMIT 50",
       "MATCH (n:#label) WHERE n.#key IS NOT NULL RETURN n.#key AS x ORDER BY x",

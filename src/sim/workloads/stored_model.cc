@@ -29,8 +29,8 @@ constexpr const char* kModelSubmit =
     "CALL apoc.periodic.submit('job', 'CREATE (:Log {number: $number})', {params: {number: $number}}) YIELD name "
     "CREATE (:Due {number: $number})";
 constexpr const char* kModelUndo =
-    "CALL db.history() YIELD txId, nodesDeleted WHERE nodesDeleted > 0 WITH txId LIMIT 1 CALL db.undo(txId) YIELD "
-    "nodesRestored RETURN nodesRestored";
+    "CALL db.history() YIELD txId, nodesDeleted WHERE nodesDeleted > 0 WITH txId LIMIT 1 "
+    "CALL db.undo(txId, {afterTriggers: 'fire'}) YIELD nodesRestored RETURN nodesRestored";
 // A trigger owes nothing for the commits that a restore, an erasure or the time limit has taken from the history.
 constexpr const char* kModelResume =
     "CALL db.history.window() YIELD earliestTxId CALL apoc.trigger.list() YIELD name AS listed, state, lostCommits "

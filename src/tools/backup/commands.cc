@@ -446,13 +446,17 @@ Status BackupCommands::restore_database(const RestoreOptions& options, const std
   const bool is_alone = restored.base.one_database != 0;
   if (is_alone) source.name = restored.base.databases.front().name;
   if (options.name.empty()) GRAFT_TRY(check_same_database(database, source.name, restore.replaced()));
-  const std::string denials =
-      is_alone ? restored.base.denials
-               : graph::encode_denials(graph::denials_for_copy(graph::GraphView(store.applied()), source.name));
+  // The schema and the triggers travel with the data.
+  const graph::DatabaseDescription description(
+      source.options, nullptr,
+      is_alone ? graph::decode_denials(restored.base.denials).value_or(graph::Denials())
+               : graph::denials_for_copy(graph::GraphView(store.applied()), source.name),
+      source.name);
   const graph::Meta counts = graph::read_meta(store.applied().reader_of(source.number));
   GRAFT_TRY(restore.send(builder.seed(), source.number));
+  GRAFT_TRY(restore.copy_state(source));
   GRAFT_TRY_ASSIGN(const std::string name,
-                   restore.finish(source, lineage_in_backup(restored.base, store.applied(), source.number), denials));
+                   restore.finish(description, lineage_in_backup(restored.base, store.applied(), source.number)));
   fmt::print("Restored {}\n{}, {} in the database {}\n", restored_moment(restored.content),
              counted(counts.node_count, "node"), counted(counts.relationship_count, "relationship"), name);
   if (!graph::expiry_rules(graph::GraphView(store.applied().in(source.number)).catalog_data()).empty())

@@ -1,6 +1,5 @@
 #include "tools/backup/database_restore.h"
 
-#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include "cypher/procedures/restore.h"
@@ -20,8 +19,6 @@
 namespace graft::tools {
 namespace {
 
-constexpr const char* kFinishRestore = "CALL dbms.graph.finishRestore($id, $replace, $options, $lineage)";
-
 Result<graph::Value> only_value(const Result<std::vector<graph::List>>& rows, graph::ValueType type) {
   if (!rows.ok()) return rows.error();
   if (rows->size() == 1 && rows->front().size() == 1 && rows->front()[0].type() == type) return rows->front()[0];
@@ -35,10 +32,8 @@ uint64_t entities_in(const graph::GraphView& view) { return view.meta().node_cou
 Status prepare_copy(replication::SeedWriter& scratch, graph::DatabaseNo source, graph::DatabaseNo copy) {
   const graph::GraphView view(scratch.store().applied().in(source));
   uint8_t format = replication::kPreviousFormat;
-  if (std::ranges::any_of(view.catalog().constraints(), graph::needs_format_of_shape_rules))
-    format = std::max(format, graph::kFormatWithShapeRules);
-  if (std::ranges::any_of(view.catalog().indexes(), graph::has_computed_keys, &graph::IndexDefinition::kind))
-    format = std::max(format, graph::kFormatWithComputedKeys);
+  for (const graph::ConstraintDefinition& rule : view.catalog().constraints())
+    if (rule.shape.shared_keys_hash != 0) format = std::max(format, graph::kFormatWithSharedKeysHash);
   replication::ForkWriter writer(scratch.fork());
   replication::set_cluster_format(writer.in(0), format);
   const graph::DatabaseRecord record{.name = std::string(graph::kCopyingSuffix), .number = copy, .copying = true};
@@ -132,43 +127,41 @@ Status DatabaseRestore::send(replication::SeedWriter& scratch, graph::DatabaseNo
   return scratch.store().health();  // damaged pages read as absent
 }
 
-Result<std::string> DatabaseRestore::finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage,
-                                            const std::string& denials) {
+Status DatabaseRestore::copy_state(const graph::DatabaseRecord& source) {
+  if (!replaced_.empty()) return {};
   const graph::Map unfinished{{"name", graph::Value::string(unfinished_)}};
-  if (replaced_.empty() && source.read_only)
-    GRAFT_TRY(client_.rows_with_retries("ALTER DATABASE $name SET ACCESS READ ONLY", unfinished));
-  if (replaced_.empty() && source.stopped) GRAFT_TRY(client_.rows_with_retries("STOP DATABASE $name", unfinished));
-  graph::List names;
-  for (const std::string& name : lineage.names()) names.push_back(graph::Value::string(name));
-  const graph::Map parameters{{"id", id_},
-                              {"lineage", graph::Value::list(std::move(names))},
-                              {"options", cypher::shown_database_options(source.options)},
-                              {"replace", graph::Value::boolean(replace_)}};
-  graph::Value name;
-  GRAFT_TRY(Client::repeat_until_done([&] {
-    return client_.transaction([&]() -> Status {
-      GRAFT_TRY_ASSIGN(name, only_value(client_.rows(kFinishRestore, parameters), graph::ValueType::kString));
-      return client_.run("CALL dbms.graph.inheritDenials($denials, $name, $source)",
-                         {{"denials", graph::Value::string(absl::Base64Escape(denials))},
-                          {"name", name},
-                          {"source", graph::Value::string(source.name)}});
-    });
-  }));
-  id_ = {};
-  return std::string(name.as_string());
+  if (source.read_only) GRAFT_TRY(client_.rows_with_retries("ALTER DATABASE $name SET ACCESS READ ONLY", unfinished));
+  if (source.stopped) GRAFT_TRY(client_.rows_with_retries("STOP DATABASE $name", unfinished));
+  return {};
 }
 
-Status DatabaseRestore::finish_if(Client& client, const std::function<Status()>& check) {
-  GRAFT_CHECK(replace_);
-  GRAFT_TRY(client.transaction_with_retries([&]() -> Status {
-    GRAFT_TRY(check());
-    return client.run(kFinishRestore, {{"id", id_},
-                                       {"lineage", graph::Value::list(graph::List())},
-                                       {"options", graph::Value::map(graph::Map())},
-                                       {"replace", graph::Value::boolean(true)}});
-  }));
+Result<std::string> DatabaseRestore::finish(const graph::DatabaseDescription& description,
+                                            const graph::Lineage& lineage, Client* session,
+                                            const std::function<Status()>& check) {
+  Client& client = session != nullptr ? *session : client_;
+  graph::List names;
+  for (const std::string& name : lineage.names()) names.push_back(graph::Value::string(name));
+  const graph::Map parameters{{"denials", graph::Value::string(description.denials_text())},
+                              {"id", id_},
+                              {"lineage", graph::Value::list(std::move(names))},
+                              {"options", cypher::shown_database_options(description.options)},
+                              {"replace", graph::Value::boolean(replace_)},
+                              {"source", graph::Value::string(description.source)}};
+  const bool may_inherit = !description.denials.empty() || !description.source.empty();
+  const std::string statement =
+      fmt::format("CALL dbms.graph.finishRestore($id, $replace, $options, $lineage) YIELD name {} RETURN name",
+                  may_inherit ? "CALL dbms.graph.inheritDenials($denials, name, $source)" : "");
+  graph::Value name;
+  const auto open = [&]() -> Status {
+    if (check) GRAFT_TRY(check());
+    GRAFT_TRY_ASSIGN(name, only_value(client.rows(statement, parameters), graph::ValueType::kString));
+    return {};
+  };
+  // After an attempt whose outcome is unknown, `check` might see the new content, and fail for that reason.
+  GRAFT_TRY(check ? client.transaction_with_retries(open)
+                  : Client::repeat_until_done([&] { return client.transaction(open); }));
   id_ = {};
-  return {};
+  return std::string(name.as_string());
 }
 
 }  // namespace graft::tools

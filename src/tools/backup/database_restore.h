@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
-#include "graph/access/database_records.h"
 #include "graph/erasure/origins.h"
+#include "graph/write/databases/database_description.h"
 #include "replication/recovery/seed.h"
 #include "tools/client/client.h"
 
@@ -25,14 +25,13 @@ class DatabaseRestore {
   const std::string& replaced() const { return replaced_; }
   // Copies the database `source` within `scratch`, and sends the change sets of that copy to the cluster.
   Status send(replication::SeedWriter& scratch, graph::DatabaseNo source);
-  // Completes the restore, and returns the database's name as stored. Unless the database replaces another, it gets the
-  // options and states of `source`. It inherits `denials` (graph::encode_denials), and the denials that a database with
-  // the name of `source` has in the cluster.
-  Result<std::string> finish(const graph::DatabaseRecord& source, const graph::Lineage& lineage,
-                             const std::string& denials);
-  // An alternative to finish(): runs `check` and replaces the database in one transaction. `check` reads the old
-  // database through `client`.
-  Status finish_if(Client& client, const std::function<Status()>& check);
+  // Makes a database that replaces no other read-only or stopped, if `source` is so.
+  Status copy_state(const graph::DatabaseRecord& source);
+  // Completes the restore, and returns the database's name as stored. A database that replaces another keeps the
+  // options of that one. Besides the description's denials, it inherits those that the description's source has in the
+  // cluster. `check` may read the replaced database through `session`, in the transaction that replaces it.
+  Result<std::string> finish(const graph::DatabaseDescription& description, const graph::Lineage& lineage,
+                             Client* session = nullptr, const std::function<Status()>& check = nullptr);
 
  private:
   Status learn_names(const std::string& given);

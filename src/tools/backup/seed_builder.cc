@@ -41,9 +41,13 @@ Status SeedBuilder::end_pages(const backup::Manifest& manifest) {
   if (manifest.one_database == 0) return {};
   changes_ = std::make_unique<replication::ForkWriter>(seed_->fork());
   replication::set_cluster_format(changes_->in(0), static_cast<replication::FormatVersion>(manifest.format));
-  changes_->in(0).set_system_record(graph::database_key(graph::kDefaultDatabase), manifest.database_record);
-  GRAFT_TRY(graph::inherit_denials(changes_->in(0), graph::decode_denials(manifest.denials).value_or(graph::Denials()),
-                                   "", std::string(graph::kDefaultDatabase)));
+  const std::optional<graph::DatabaseRecord> database =
+      manifest.database_record.empty() ? graph::DatabaseRecord() : graph::decode_database(manifest.database_record);
+  const std::optional<graph::Denials> denials = graph::decode_denials(manifest.denials);
+  if (!database || !denials)
+    return Error{ErrorCode::kCorruption, "the backup's description of its database is damaged"};
+  // The schema and the triggers have come with the pages.
+  GRAFT_TRY(graph::open_database(changes_->in(0), *database, {database->options, nullptr, *denials, ""}));
   return commit();
 }
 

@@ -4,20 +4,6 @@
 #include "tools/export/stored_statements.h"
 
 namespace graft::tools {
-namespace {
-
-// Checked outside the export's transaction, which a denial would abort.
-Result<bool> may_export_schema(Client& client) {
-  ExportManifest ignored;
-  const auto read = read_schema(client, &ignored);
-  if (read.ok()) return true;
-  if (read.error().code != ErrorCode::kForbidden) return read.error();
-  fmt::print(stderr,
-             "Warning: the export has what this user may see, and no schema. For all of it, be an administrator.\n");
-  return false;
-}
-
-}  // namespace
 
 Result<ExportCounts> export_database(env::FileSystem& files, const Target& target, const ExportOptions& options) {
   if (options.format == "parquet" && !options.compression.empty())
@@ -26,8 +12,19 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
   if (const std::string problem = unexpanded_path_problem(options.directory); !problem.empty())
     return bad_input("--to: {}", problem);
   GRAFT_TRY_ASSIGN(Client client, Client::connect(target, Client::Mode::kRead));
-  GRAFT_TRY_ASSIGN(const bool with_schema, may_export_schema(client));
-  warn_of_definitions_in_neo4j(client);
+  const bool with_schema = !options.data_only && !options.spreadsheet;
+  if (with_schema) {
+    ExportManifest trial;  // before the directory is made
+    const auto read = read_schema(client, &trial);
+    if (!read.ok() && read.error().code == ErrorCode::kForbidden)
+      return bad_input(
+          "this user may not read the database's constraints, triggers and denials, which a copy needs. Export as an "
+          "administrator, or give --data-only to export the data that this user may see, without them. The server "
+          "said: {}",
+          read.error().message);
+    if (!read.ok()) return read.error();
+    warn_of_definitions_in_neo4j(client);
+  }
   GRAFT_TRY(files.create_directories(options.directory));
   GRAFT_TRY_ASSIGN(auto present, files.list(options.directory));
   std::erase(present, "lost+found");
@@ -40,7 +37,7 @@ Result<ExportCounts> export_database(env::FileSystem& files, const Target& targe
     if (with_schema) GRAFT_TRY(read_schema(client, &manifest));
     GRAFT_TRY_ASSIGN(counts, options.format == "cypher" ? export_script(files, client, options, manifest)
                                                         : export_tables(files, client, options, manifest));
-    if (manifest.catalog != nullptr && !manifest.catalog->stored_statements().empty() && !options.spreadsheet)
+    if (!statements_after_data(manifest.description).empty())
       fmt::print("The export contains the triggers, jobs and named routines, with their texts and parameters.\n");
     return {};
   });

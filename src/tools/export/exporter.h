@@ -9,6 +9,7 @@ struct ExportOptions {
   std::string format = "csv";  // or jsonl, parquet, cypher
   std::string compression;     // or gz, zst
   bool spreadsheet = false;    // CSV in which no cell is a formula, without a manifest
+  bool data_only = false;      // without the schema, the triggers and the denials
 
   std::string extension() const { return format + (compression.empty() ? "" : ".") + compression; }
 };

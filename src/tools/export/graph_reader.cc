@@ -111,16 +111,16 @@ Status read_catalog(Client& client, ExportManifest* manifest) {
   if (!client.is_graft()) return {};
   GRAFT_TRY_ASSIGN(const graph::List rows, client.named_rows("CALL db.exportCatalog()"));
   if (rows.size() != 1 || part_of(rows[0], "catalog").type() != graph::ValueType::kBytes) return malformed_answer();
-  GRAFT_TRY_ASSIGN(manifest->catalog, graph::CatalogData::decode(part_of(rows[0], "catalog").as_bytes()));
+  GRAFT_TRY_ASSIGN(manifest->description.catalog, graph::CatalogData::decode(part_of(rows[0], "catalog").as_bytes()));
   manifest->state_sums = text_of(part_of(rows[0], "stateSums"));
-  manifest->denials = text_of(part_of(rows[0], "denials"));
+  if (!manifest->description.set_denials_from_text(text_of(part_of(rows[0], "denials")))) return malformed_answer();
   return {};
 }
 
 Result<std::vector<SchemaRule>> read_schema(Client& client, ExportManifest* manifest) {
   GRAFT_TRY(read_catalog(client, manifest));
   const auto ask = [&client](const std::string& statement) { return client.named_rows(statement); };
-  GRAFT_TRY_ASSIGN(auto rules, read_schema_rules(ask, manifest->catalog.get()));
+  GRAFT_TRY_ASSIGN(auto rules, read_schema_rules(ask, manifest->description.catalog.get()));
   for (const SchemaRule& rule : rules)
     if (rule.needless.empty()) manifest->schema.push_back(rule.statement);
   return rules;

@@ -26,7 +26,7 @@ Result<uint64_t> count_entities(Client& client, graph::EntityKind entity);
 Result<uint64_t> read_entities(Client& client, graph::EntityKind entity, const std::string& title,
                                const std::function<Status(const ExportedEntity&)>& visit);
 
-// Sets the catalog, the state sums and the denials, which only Graft has. kForbidden: the user may not see everything.
+// Sets the description and the state sums, which only Graft has. kForbidden: the user may not see everything.
 Status read_catalog(Client& client, ExportManifest* manifest);
 // The same, and the schema.
 Result<std::vector<SchemaRule>> read_schema(Client& client, ExportManifest* manifest);

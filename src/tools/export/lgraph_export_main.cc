@@ -42,6 +42,8 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--compress", options.compression)->check(CLI::IsMember({"gz", "zst"}));
   app.add_flag("--spreadsheet", options.spreadsheet, "CSV for spreadsheets, not for lgraph_import: =1+1 stays text");
+  app.add_flag("--data-only", options.data_only,
+               "Leave out the schema, triggers and denials. Needed by a user who is no administrator");
   target.add_stale_option(app);
   target.add_options(app, "By default the user's home database; NAME@MOMENT is its past");
   app.add_option("-g,--graph", target.database)->check(tools::refuse_empty)->group("");  // TuGraph's

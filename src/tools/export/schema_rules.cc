@@ -46,8 +46,8 @@ class ShownRule {
   std::string type() const { return text("type") == "BTREE" ? "RANGE" : text("type"); }
   std::string subject() const { return pattern() + listed(keys()); }
   bool belongs_to_constraint() const { return !text("owningConstraint").empty() || text("uniqueness") == "UNIQUE"; }
-  // A part of an element type has the column, but no statement.
-  bool is_dependent() const {
+  // In Cypher 25, that is a part of an element type. Cypher 5 also cannot express the constraints on vectors.
+  bool has_no_statement() const {
     const graph::Value* statement = row_.find("createStatement");
     return statement != nullptr && statement->is_null();
   }
@@ -151,11 +151,14 @@ Result<std::vector<SchemaRule>> read_schema_rules(const AskNamedRows& ask, const
     }
     rules.push_back(std::move(rule));
   };
-  GRAFT_TRY_ASSIGN(const graph::List constraints, ask("SHOW CONSTRAINTS YIELD *"));
+  GRAFT_TRY_ASSIGN(graph::List constraints, ask("SHOW CONSTRAINTS YIELD *"));
+  if (std::ranges::any_of(constraints, [](const graph::Value& row) { return ShownRule(row).has_no_statement(); })) {
+    GRAFT_TRY_ASSIGN(constraints, ask("CYPHER 25 SHOW CONSTRAINTS YIELD *"));
+  }
   bool has_element_types = false;
   for (const graph::Value& row : constraints) {
     const ShownRule shown(row);
-    if (shown.is_dependent()) has_element_types = true;
+    if (shown.has_no_statement()) has_element_types = true;
     else if (!implied.contains(shown.text("name"))) add(shown, shown.constraint());
   }
   if (has_element_types) {

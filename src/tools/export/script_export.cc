@@ -69,18 +69,19 @@ Result<ExportCounts> export_script(env::FileSystem& files, Client& client, const
   GRAFT_TRY_ASSIGN(const bool is_nested, has_nested_values(client));
   if (is_nested) GRAFT_TRY(file.write("CREATE (n:_GraftExport {_graft_export_id: {}}) DELETE n;\n"));
   GRAFT_TRY(file.write("CREATE CONSTRAINT _graft_export FOR (n:_GraftExport) REQUIRE n._graft_export_id IS UNIQUE;\n"));
-  if (!manifest.denials.empty()) GRAFT_TRY(file.write(denying_statement(manifest.denials) + ";\n"));
+  const auto write_each = [&file](const std::vector<std::string>& statements) -> Status {
+    for (const std::string& statement : statements) GRAFT_TRY(file.write(statement + ";\n"));
+    return {};
+  };
+  GRAFT_TRY(write_each(statements_before_data(manifest.description)));
   ExportCounts counts;
   GRAFT_TRY_ASSIGN(counts.nodes, write_script_entities(client, graph::EntityKind::kNode, &file));
   GRAFT_TRY_ASSIGN(counts.relationships, write_script_entities(client, graph::EntityKind::kRelationship, &file));
   GRAFT_TRY(file.write(
       "DROP CONSTRAINT _graft_export;\n"
       "MATCH (n:_GraftExport) CALL { WITH n REMOVE n:_GraftExport, n._graft_export_id } IN TRANSACTIONS;\n"));
-  for (const std::string& statement : manifest.schema) GRAFT_TRY(file.write(statement + ";\n"));
-  if (manifest.catalog != nullptr) {
-    for (const std::string& statement : installing_statements(*manifest.catalog))
-      GRAFT_TRY(file.write(statement + ";\n"));
-  }
+  GRAFT_TRY(write_each(manifest.schema));
+  GRAFT_TRY(write_each(statements_after_data(manifest.description)));
   GRAFT_TRY(file.close());
   GRAFT_TRY(files.rename(unfinished, options.directory + "/graph." + options.extension()));
   GRAFT_TRY(files.sync_directory(options.directory));

@@ -19,16 +19,17 @@ bool is_finished_job(const StoredStatement& statement) {
          statement.occasion != StoredStatement::Occasion::kRepeatedly && !statement.job().is_waiting;
 }
 
-Status run_each(Client& target, const std::vector<std::string>& statements) {
-  for (const std::string& statement : statements) GRAFT_TRY(target.run(statement));
-  return {};
-}
-
 }  // namespace
 
-std::vector<std::string> installing_statements(const graph::CatalogData& catalog) {
+std::vector<std::string> statements_before_data(const graph::DatabaseDescription& description) {
+  if (description.denials.empty()) return {};
+  return {fmt::format("CALL dbms.graph.inheritDenials('{}')", description.denials_text())};
+}
+
+std::vector<std::string> statements_after_data(const graph::DatabaseDescription& description) {
+  if (description.catalog == nullptr) return {};
   std::vector<std::string> statements, triggers;
-  for (const graph::StoredStatementPtr& stored : catalog.stored_statements()) {
+  for (const graph::StoredStatementPtr& stored : description.catalog->stored_statements()) {
     if (is_finished_job(*stored)) continue;
     const std::string call =
         fmt::format("CALL db.importStoredStatement('{}')", absl::Base64Escape(stored->derived().encoded));
@@ -38,9 +39,10 @@ std::vector<std::string> installing_statements(const graph::CatalogData& catalog
   return statements;
 }
 
-void print_installed(const graph::CatalogData& catalog) {
+void print_installed(const graph::DatabaseDescription& description) {
+  if (description.catalog == nullptr) return;
   uint64_t triggers = 0, jobs = 0;
-  for (const graph::StoredStatementPtr& stored : catalog.stored_statements()) {
+  for (const graph::StoredStatementPtr& stored : description.catalog->stored_statements()) {
     if (stored->kind == StoredStatement::Kind::kTrigger) ++triggers;
     if (stored->kind == StoredStatement::Kind::kJob && !is_finished_job(*stored)) ++jobs;
   }
@@ -50,8 +52,13 @@ void print_installed(const graph::CatalogData& catalog) {
   if (jobs != 0) fmt::print("Installed {}, paused until you call apoc.periodic.resume.\n", counted(jobs, "job"));
 }
 
-Status install_definitions(Client& target, const graph::CatalogData& catalog) {
-  const std::vector<std::string> statements = installing_statements(catalog);
+Status run_each(Client& target, const std::vector<std::string>& statements) {
+  for (const std::string& statement : statements) GRAFT_TRY(target.run(statement));
+  return {};
+}
+
+Status install_definitions(Client& target, const graph::DatabaseDescription& description) {
+  const std::vector<std::string> statements = statements_after_data(description);
   if (statements.empty()) return {};
   const Status installed =
       Client::repeat_until_done([&] { return target.transaction([&] { return run_each(target, statements); }); });
@@ -59,12 +66,13 @@ Status install_definitions(Client& target, const graph::CatalogData& catalog) {
     return Error{installed.error().code,
                  "the data is stored, but its triggers, jobs and named routines are not: " + installed.error().message};
   }
-  print_installed(catalog);
+  print_installed(description);
   return {};
 }
 
-Status check_may_install(Client& target, const graph::CatalogData& catalog) {
-  const std::vector<std::string> statements = installing_statements(catalog);
+Status check_may_install(Client& target, const graph::DatabaseDescription& description) {
+  std::vector<std::string> statements = statements_after_data(description);
+  statements.append_range(statements_before_data(description));
   if (statements.empty()) return {};
   bool is_accepted = false;
   const Status trial = target.transaction_with_retries([&]() -> Status {
@@ -73,10 +81,6 @@ Status check_may_install(Client& target, const graph::CatalogData& catalog) {
     return Error{ErrorCode::kInvalidArgument, "this error rolls the trial back"};
   });
   return is_accepted ? Status() : trial;
-}
-
-std::string denying_statement(const std::string& denials) {
-  return fmt::format("CALL dbms.graph.inheritDenials({})", graph::to_text(graph::Value::string(denials)));
 }
 
 void warn_of_definitions_in_neo4j(Client& source) {

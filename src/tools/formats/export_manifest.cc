@@ -47,7 +47,8 @@ Result<ExportManifest> ExportManifest::read(env::FileSystem& files, const std::s
   for (const JsonObject& table : json.objects("relationships"))
     manifest.relationships.push_back({table.text("file"), {table.text("type")}});
   manifest.schema = json.texts("schema");
-  if (json.has("denials")) manifest.denials = json.text("denials");
+  if (json.has("denials") && !manifest.description.set_denials_from_text(json.text("denials")))
+    json.refuse("denials", "as lgraph_export wrote it");
   if (json.has("catalog")) {
     manifest.state_sums = json.text("stateSums");
     std::string bytes;
@@ -55,7 +56,7 @@ Result<ExportManifest> ExportManifest::read(env::FileSystem& files, const std::s
     const auto catalog = graph::CatalogData::decode(bytes);
     const Sum128 hash = catalog.ok() ? (*catalog)->hash() : Sum128{};
     const std::string sum = fmt::format("catalog={:016x}{:016x}", hash.high, hash.low);
-    if (catalog.ok() && manifest.state_sums.find(sum) != std::string::npos) manifest.catalog = *catalog;
+    if (catalog.ok() && manifest.state_sums.find(sum) != std::string::npos) manifest.description.catalog = *catalog;
     else json.refuse("catalog", "as lgraph_export wrote it");
   }
   GRAFT_TRY(json.status());
@@ -73,10 +74,10 @@ Status ExportManifest::write(env::FileSystem& files, const std::string& director
   append_manifest_list("nodes", node_files, &text);
   append_manifest_list("relationships", relationship_files, &text);
   append_manifest_list("schema", manifest_strings(schema), &text);
-  if (catalog != nullptr)
+  if (description.catalog != nullptr)
     text += fmt::format(",\n  \"stateSums\": \"{}\",\n  \"catalog\": \"{}\"", state_sums,
-                        absl::Base64Escape(catalog->encode()));
-  if (!denials.empty()) text += fmt::format(",\n  \"denials\": \"{}\"", denials);
+                        absl::Base64Escape(description.catalog->encode()));
+  if (!description.denials.empty()) text += fmt::format(",\n  \"denials\": \"{}\"", description.denials_text());
   return env::replace_file(files, export_manifest_path(directory), text + "\n}\n");
 }
 

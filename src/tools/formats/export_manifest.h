@@ -2,12 +2,11 @@
 
 // export.json, written last: lists the export's files and the metadata needed for an exact copy.
 
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "env/file.h"
-#include "graph/catalog/catalog_data.h"
+#include "graph/write/databases/database_description.h"
 
 namespace graft::tools {
 
@@ -17,11 +16,10 @@ struct ExportManifest {
     std::vector<std::string> names;  // the labels, or the type
   };
   std::vector<Table> nodes, relationships;
-  // These are empty if the user who made the export could not see everything.
+  // These are empty in an export of the data alone. An export has no options.
   std::vector<std::string> schema;  // statements
-  std::shared_ptr<const graph::CatalogData> catalog;
+  graph::DatabaseDescription description = graph::DatabaseDescription::data_alone();
   std::string state_sums;
-  std::string denials;  // the argument of dbms.graph.inheritDenials; empty if there are none
 
   static Result<ExportManifest> read(env::FileSystem& files, const std::string& directory);
   Status write(env::FileSystem& files, const std::string& directory) const;

@@ -458,16 +458,17 @@ Result<Importer::Counts> run_plan(env::FileSystem& files, ImportPlan plan, const
 Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, ImportCommand command,
                   env::Duration begun) {
   GRAFT_TRY_ASSIGN(Client client, connect_for_import(a.target));
-  const std::shared_ptr<const graph::CatalogData> definitions = plan.catalog;
-  if (definitions != nullptr) GRAFT_TRY(check_may_install(client, *definitions));
-  if (!plan.denials.empty()) {
+  const graph::DatabaseDescription description = plan.description;
+  GRAFT_TRY(check_may_install(client, description));
+  if (!description.denials.empty()) {
     GRAFT_TRY_ASSIGN(const auto nodes, client.rows_with_retries("MATCH (n) RETURN 1 LIMIT 1", {}));
     if (!nodes.empty() && !a.resume)
       return bad_input(
           "the export has denials, which would also hide the data that this database has already. Import into an "
           "empty database, or remove \"denials\" from export.json and write the DENY commands yourself");
     // The first run has stored the denials. If there was no such run, they would hide other data.
-    if (nodes.empty()) GRAFT_TRY(client.rows_with_retries(denying_statement(plan.denials), {}));
+    if (nodes.empty())
+      GRAFT_TRY(client.transaction_with_retries([&] { return run_each(client, statements_before_data(description)); }));
   }
   GRAFT_TRY_ASSIGN(const auto journal, ImportJournal::open(files, std::move(client), std::move(command)));
   GRAFT_TRY_ASSIGN(const ImportTag tag, ImportTag::attach(*journal));
@@ -479,8 +480,7 @@ Status run_online(env::FileSystem& files, ImportPlan plan, const Arguments& a, I
   };
   if (!plan.script.empty()) return close(run_script(files, plan.script, a, *journal));
   const Result<Importer::Counts> counts = run_plan(files, std::move(plan), a, "", journal.get());
-  const Status installed =
-      counts.ok() && definitions != nullptr ? install_definitions(journal->client(), *definitions) : Status();
+  const Status installed = counts.ok() ? install_definitions(journal->client(), description) : Status();
   return close(installed.ok() ? print_counts(counts, a, begun) : installed);
 }
 

@@ -35,18 +35,12 @@ Status write_system_records(replication::SeedWriter& seed, const std::string& al
   return seed.commit(transaction.release_fork());
 }
 
-std::unique_ptr<cypher::QueryEngine> make_import_engine() {
-  auto registry = cypher::make_procedure_registry();
-  cypher::add_restore_procedures(*registry);  // for the denials
-  return cypher::QueryEngine::create(registry);
-}
-
 class OfflineSink final : public DirectorySink {
  public:
   OfflineSink(std::unique_ptr<replication::SeedWriter> seed, const ImportPlan& plan, env::TaskRunner& pool)
       : seed_(std::move(seed)),
-        exported_catalog_(plan.catalog),
-        denials_(plan.denials),
+        exported_catalog_(plan.description.catalog),
+        description_(plan.description),
         exported_sums_(plan.state_sums),
         pool_(pool) {}
 
@@ -97,10 +91,7 @@ class OfflineSink final : public DirectorySink {
     return {};
   }
 
-  void take_definitions_from(std::shared_ptr<const graph::CatalogData> catalog, std::string denials) override {
-    definitions_ = std::move(catalog);
-    denials_ = std::move(denials);
-  }
+  void set_description(graph::DatabaseDescription description) override { description_ = std::move(description); }
 
   Status build() override {
     if (std::exchange(built_, true)) return {};
@@ -119,8 +110,7 @@ class OfflineSink final : public DirectorySink {
   Status finish() override {
     GRAFT_TRY(build());
     if (exported_catalog_ != nullptr) GRAFT_TRY(compare_sums());
-    if (has_nested_values_) GRAFT_TRY(allow_nested_values());
-    if (definitions_ != nullptr) GRAFT_TRY(install_definitions());
+    GRAFT_TRY(open_database());
     return seed_->finish();
   }
 
@@ -139,28 +129,21 @@ class OfflineSink final : public DirectorySink {
     return {};
   }
 
-  // Without the option, the application could read the imported values but not change them.
-  Status allow_nested_values() {
+  Status open_database() {
     graph::IdAllocator ids(view());
     graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
-    graph::put_database(transaction, {.options = {.nested_properties = true}});
-    GRAFT_TRY(seed_->commit(transaction.release_fork()));
-    fmt::print("The graph has nested values, so its database has the option nestedProperties 'ON'.\n");
-    return {};
-  }
-
-  // An export's catalog has brought the definitions along, but with the owners of another cluster and without progress.
-  Status install_definitions() {
-    std::vector<std::string> statements = installing_statements(*definitions_);
-    if (!denials_.empty()) statements.push_back(denying_statement(denials_));
-    if (statements.empty() && definitions_->stored_statements().empty()) return {};
-    graph::IdAllocator ids(view());
-    graph::GraphTransaction transaction(seed_->fork(), ids, nullptr);
+    // Without the option, the application could read the imported values but not change them.
+    description_.options.nested_properties = has_nested_values_;
+    GRAFT_TRY(graph::open_database(transaction, {}, description_));
+    // An export's catalog has brought its triggers along, but with the owners of another cluster and without progress.
     for (const graph::StoredStatementPtr& old : std::vector(view().catalog_data().stored_statements()))
       transaction.drop_stored_statement(old);
-    for (const std::string& statement : statements) GRAFT_TRY(run(statement, std::nullopt, transaction));
+    for (const std::string& statement : statements_after_data(description_))
+      GRAFT_TRY(run(statement, std::nullopt, transaction));
     GRAFT_TRY(seed_->commit(transaction.release_fork()));
-    print_installed(*definitions_);
+    if (has_nested_values_)
+      fmt::print("The graph has nested values, so its database has the option nestedProperties 'ON'.\n");
+    print_installed(description_);
     return {};
   }
 
@@ -221,11 +204,10 @@ class OfflineSink final : public DirectorySink {
 
   const std::unique_ptr<replication::SeedWriter> seed_;
   const std::shared_ptr<const graph::CatalogData> exported_catalog_;
-  std::shared_ptr<const graph::CatalogData> definitions_ = exported_catalog_;
-  std::string denials_;
+  graph::DatabaseDescription description_;
   const std::string exported_sums_;
   env::TaskRunner& pool_;
-  const std::unique_ptr<cypher::QueryEngine> engine_ = make_import_engine();
+  const std::unique_ptr<cypher::QueryEngine> engine_ = cypher::QueryEngine::create(cypher::make_procedure_registry());
   std::optional<BulkLoader> loader_;                           // once the schema is complete
   std::shared_ptr<const std::vector<std::string>> key_names_;  // of the last batch
   std::vector<graph::PropertyKeyId> key_tokens_;

@@ -241,7 +241,7 @@ Result<ImportPlan> plan_configuration(env::FileSystem& files, const std::string&
 
 Result<ImportPlan> plan_export(env::FileSystem& files, const std::string& directory) {
   GRAFT_TRY_ASSIGN(const ExportManifest manifest, ExportManifest::read(files, directory));
-  ImportPlan plan{manifest.schema, {}, manifest.catalog, manifest.state_sums, manifest.denials};
+  ImportPlan plan{manifest.schema, {}, manifest.description, manifest.state_sums};
   for (EntityKind entity : {EntityKind::kNode, EntityKind::kRelationship}) {
     for (const auto& [file, names] : entity == EntityKind::kNode ? manifest.nodes : manifest.relationships) {
       plan.sources.push_back({.entity = entity,

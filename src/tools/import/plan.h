@@ -2,6 +2,7 @@
 
 // The three ways to specify an import. `defaults` holds the command-line options that apply to all files.
 
+#include "graph/write/databases/database_description.h"
 #include "tables/source.h"
 #include "tools/formats/graph_source.h"
 
@@ -16,9 +17,9 @@ struct PlannedKey {
 struct ImportPlan {
   std::vector<std::string> schema;  // statements that come first
   std::vector<ImportSource> sources;
-  // For an exact copy of an export; otherwise null and empty.
-  std::shared_ptr<const graph::CatalogData> catalog;
-  std::string state_sums, denials;
+  // For an exact copy of an export.
+  graph::DatabaseDescription description = graph::DatabaseDescription::data_alone();
+  std::string state_sums;
   // In place of `sources`: a whole graph, with its path and the options; or the path of a script.
   std::shared_ptr<GraphSource> graph;
   ImportSource graph_options;

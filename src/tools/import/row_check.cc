@@ -168,7 +168,7 @@ Status RowCheck::check_shape(const graph::ConstraintDefinition& rule, std::span<
   for (size_t at = row.first_value; rule.kind == kClosed && at < row.first_value + row.value_count; ++at) {
     const std::string& name = (*batch.keys)[batch.value_keys[at]];
     if (!batch.values[at].is_null() &&
-        !graph::is_declared(rule, tokens, catalog_->property_key(name).value_or(graph::kNoToken)))
+        !graph::is_declared(*catalog_, rule, tokens, catalog_->property_key(name).value_or(graph::kNoToken)))
       return bad_input("the graph type does not declare the property '{}'", name);
   }
   if (rule.kind != kCondition) return {};

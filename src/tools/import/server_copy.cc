@@ -95,7 +95,7 @@ Result<Importer::Counts> copy_into_directory(env::FileSystem& files, const Serve
                                              const std::string& directory, const std::string& alias) {
   GRAFT_TRY_ASSIGN(Client source, connect_to_source(copy.source));
   return copy_through(files, source, copy, directory, alias, [](DirectorySink& sink, const ExportManifest& state) {
-    sink.take_definitions_from(state.catalog, state.denials);
+    sink.set_description(state.description);
     return sink.finish();
   });
 }
@@ -112,20 +112,18 @@ Result<Importer::Counts> copy_into_database(env::FileSystem& files, const Server
   env::take_signals();
   GRAFT_TRY_ASSIGN(const std::string scratch, env::make_scratch_directory(copy.scratch, "lgraph_import", "--scratch"));
   const ScratchRemover remover(files, scratch);
-  std::shared_ptr<const graph::CatalogData> definitions;
+  auto description = graph::DatabaseDescription::data_alone();
   const auto send = [&](DirectorySink& sink, const ExportManifest& state) -> Status {
-    definitions = state.catalog;
-    if (definitions != nullptr) GRAFT_TRY(check_may_install(database, *definitions));
+    description = state.description;
+    GRAFT_TRY(check_may_install(database, description));
     DatabaseRestore restore = new_restore();
     GRAFT_TRY(restore.begin(name));
     GRAFT_TRY(restore.send(sink.seed(), 0));
-    return restore.finish_if(database, [&]() -> Status {
-      GRAFT_TRY(check_empty());
-      return state.denials.empty() ? Status() : database.run(denying_statement(state.denials));
-    });
+    GRAFT_TRY(restore.finish(description, graph::Lineage(), &database, check_empty));
+    return {};
   };
   GRAFT_TRY_ASSIGN(const Importer::Counts counts, copy_through(files, source, copy, scratch, "", send));
-  if (definitions != nullptr) GRAFT_TRY(install_definitions(database, *definitions));
+  GRAFT_TRY(install_definitions(database, description));
   return counts;
 }
 

@@ -30,8 +30,8 @@ class ImportSink {
 // A sink whose graph can be examined before it is kept.
 class DirectorySink : public ImportSink {
  public:
-  // finish() installs the triggers, jobs and named routines of this catalog, and these denials. By default, the plan's.
-  virtual void take_definitions_from(std::shared_ptr<const graph::CatalogData> catalog, std::string denials) = 0;
+  // finish() installs the triggers, jobs, named routines and denials of this description. By default, the plan's.
+  virtual void set_description(graph::DatabaseDescription description) = 0;
   // After the last add(): makes the graph the seed's applied version. finish() does so if nobody has.
   virtual Status build() = 0;
   virtual replication::SeedWriter& seed() = 0;

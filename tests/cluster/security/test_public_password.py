@@ -2,18 +2,23 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import http.client
 import json
 import os
 import pathlib
+import shutil
 import stat
+import subprocess
+import sys
 
 import neo4j
 import pytest
-from containers import Network, require_containers, run
+from containers import PATH, Network, require_containers, run
 from harness import AUTH, PROGRAM, SHELL, Cluster, Server, wait_for
 
 CHOSEN = ("admin", "choose-one")
+LOGIN = pathlib.Path(__file__).with_name("log_in_through_proxy.py")
 
 
 def accepts(server, auth):
@@ -95,6 +100,12 @@ def test_pages_and_proxies(standalone):
         "203.0.113.9, 10.0.0.1",
     ):
         assert "only from private networks" in post(standalone, AUTH, X_Forwarded_For=address)[1], address
+    for header, value in (
+        ("Forwarded", 'for=10.0.0.1, For="[2001:db8::1]:80";proto=https'),
+        ("X_Real_IP", "203.0.113.9"),
+    ):
+        assert post(standalone, AUTH, **{header: value})[0] == 401, header
+    assert post(standalone, AUTH, Forwarded="for=10.0.0.1;proto=http", X_Real_IP="10.0.0.1")[0] == 202
 
     standalone.write(f"ALTER CURRENT USER SET PASSWORD FROM '{AUTH[1]}' TO '{CHOSEN[1]}'")
     with concurrent.futures.ThreadPoolExecutor(12) as pool:
@@ -113,9 +124,9 @@ def test_pages_and_proxies(standalone):
 
 def test_the_public_password_works_only_from_private_networks(tmp_path):
     require_containers()
-    addresses = {"192.0.2.2": True, "192.168.7.2": True, "203.0.113.2": False}
+    addresses = {"192.0.2.1": True, "192.0.2.2": False, "192.168.7.2": True, "203.0.113.2": False}
     with Network() as network:
-        hosts = {address: network.host(address) for address in ["192.0.2.1", *addresses]}
+        hosts = {address: network.host(address) for address in addresses}
         for namespace in hosts.values():
             run("ip", "-n", namespace, "route", "add", "default", "dev", "eth0")
 
@@ -137,3 +148,77 @@ def test_the_public_password_works_only_from_private_networks(tmp_path):
             assert ask("203.0.113.2", "RETURN 1", password=CHOSEN[1]).returncode == 0
         finally:
             on("192.0.2.1", *control, "stop")
+
+
+PROXIES = {
+    "haproxy": (
+        "defaults\n mode http\n option forwardfor\n timeout connect 5s\n timeout client 30s\n timeout server 30s\n"
+        "listen http\n bind :80\n server graft 10.1.0.1:7070\n"
+        "listen bolt\n bind :81\n server graft 10.1.0.1:7687\n",
+        ["-db", "-f"],
+    ),
+    "nginx": (
+        "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off;"
+        " proxy_http_version 1.1; proxy_set_header X-Real-IP $remote_addr; proxy_set_header Upgrade $http_upgrade;"
+        " proxy_set_header Connection upgrade;"
+        " server { listen 80; location / { proxy_pass http://10.1.0.1:7070; } }"
+        " server { listen 81; location / { proxy_pass http://10.1.0.1:7687; } } }",
+        ["-p", ".", "-e", "stderr", "-c"],
+    ),
+}
+
+
+@pytest.mark.parametrize("proxy", PROXIES)
+def test_a_proxy_does_not_make_a_public_client_private(tmp_path, proxy):
+    require_containers()
+    program = shutil.which(proxy, path=PATH) or pytest.skip(f"needs {proxy}")
+    configuration, options = PROXIES[proxy]
+    (tmp_path / "proxy.conf").write_text(configuration)
+    (tmp_path / "lgraph.json").write_text(json.dumps({"host": "10.1.0.1", "directory": str(tmp_path / "data")}))
+    clients = {"192.168.7.2": True, "203.0.113.2": False}
+    with Network() as network, contextlib.ExitStack() as stack:
+        hosts = {address: network.host(address) for address in ["10.1.0.1", "10.1.0.2", *clients]}
+        for namespace in hosts.values():
+            run("ip", "-n", namespace, "route", "add", "default", "dev", "eth0")
+
+        def on(address, *command):
+            return ["nsenter", f"--net=/run/netns/{hosts[address]}", *command]
+
+        def accepts_through_proxy(address, protocol):
+            return run(*on(address, sys.executable, LOGIN, protocol, "10.1.0.2", *AUTH), check=False).stdout.strip()
+
+        control = on("10.1.0.1", PROGRAM, "-c", tmp_path / "lgraph.json", "-d")
+        run(*control, "start")
+        stack.callback(run, *control, "stop")
+        running = stack.enter_context(
+            subprocess.Popen(on("10.1.0.2", program, *options, tmp_path / "proxy.conf"), cwd=tmp_path)
+        )
+        stack.callback(running.terminate)
+        wait_for(lambda: accepts_through_proxy("192.168.7.2", "http") == "accepted", "the proxy listens")
+        for protocol in "http", "websocket":
+            for address, is_private in clients.items():
+                assert accepts_through_proxy(address, protocol) == ("accepted" if is_private else "refused")
+
+
+def test_a_server_that_requires_a_password_founds_no_cluster_with_the_public_one(tmp_path, monkeypatch):
+    require_containers()
+    monkeypatch.setenv("GRAFT_REQUIRE_PASSWORD", "1")
+    with Network() as network:
+        enter = ["nsenter", f"--net=/run/netns/{network.host('10.1.0.1')}"]
+
+        def start(name, password=None, **keys):
+            configuration = tmp_path / f"{name}.json"
+            configuration.write_text(json.dumps({"host": "0.0.0.0", "directory": str(tmp_path / name)} | keys))
+            control = [*enter, PROGRAM, "-c", configuration, "-d"]
+            others = {key: value for key, value in os.environ.items() if key != "GRAFT_PASSWORD"}
+            done = run(*control, "start", check=False, env=others | ({"GRAFT_PASSWORD": password} if password else {}))
+            run(*control, "stop", check=False)
+            return done
+
+        for password in None, AUTH[1]:
+            refused = start("open", password)
+            assert refused.returncode != 0 and "GRAFT_PASSWORD" in refused.stdout
+        assert start("open", CHOSEN[1]).returncode == 0
+        assert start("open").returncode == 0  # a restart
+        assert start("local", host="127.0.0.1").returncode == 0
+        assert start("without_logins", disable_auth=True).returncode == 0

@@ -1,7 +1,6 @@
 // The user's privileges, as far as they decide which actions the page offers. The server checks each statement itself.
 import { signal } from '@preact/signals';
 import { system, type Connections } from '../bolt/connections';
-import { readFormat } from '../cluster/source';
 import { isPast } from '../database/name';
 import { authDisabled } from './session';
 
@@ -25,23 +24,19 @@ interface Privilege {
   role: string;
 }
 
-const firstFormatWithReadHistory = 10; // before it, every reader may read the past
-
 // Null if the server has not told, or checks no privileges.
-const rights = signal<{ privileges: Privilege[]; home: string; format: number } | null>(null);
+const rights = signal<{ privileges: Privilege[]; home: string } | null>(null);
 
 export const readRights = async (connections: Connections): Promise<void> => {
   if (authDisabled.peek()) return;
   const privileges = await connections.ask(system, 'SHOW USER PRIVILEGES YIELD access, action, graph, role');
   const [home] = await connections.ask(system, 'SHOW HOME DATABASE YIELD name');
-  const format = await readFormat(connections).catch(() => 0);
-  rights.value = { privileges: privileges as unknown as Privilege[], home: String(home?.name), format };
+  rights.value = { privileges: privileges as unknown as Privilege[], home: String(home?.name) };
 };
 
 export const isGranted = (activity: Activity, database: string): boolean => {
   if (!rights.value) return true;
-  const { privileges, home, format } = rights.value;
-  if (activity === 'past' && format < firstFormatWithReadHistory) return true;
+  const { privileges, home } = rights.value;
   const applies = ({ action, graph }: Privilege) =>
     needs[activity].test(action) &&
     (graph === '*' || (graph === 'HOME' ? home : graph).toLowerCase() === database.toLowerCase());

@@ -33,7 +33,7 @@ import {
   type Window,
 } from './source';
 import { openUndo } from './undo';
-import { statementTarget, undoneIn, type Target } from './undos';
+import { statementTarget, type Target } from './undos';
 
 const interval = 2000; // ms between polls for newer commits
 
@@ -82,10 +82,7 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
   const last = statement?.batches.reduce((a, b) => Math.max(a, b), txId) ?? txId;
   const isIncomplete = txId <= earliest;
   const undoneNote = undoneText(commit, undos);
-  const undid = undoneIn(commit.metadata);
-  const metadata = metadataText(
-    Object.fromEntries(Object.entries(commit.metadata).filter(([key]) => key !== 'undoes' || undid === undefined)),
-  );
+  const metadata = metadataText(commit.metadata);
   const undoable = Object.values(commit.counts).some(Boolean);
   return (
     <li>
@@ -96,7 +93,7 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
       <Time at={at} />
       <Who user={user} />
       <div class="what">
-        {undid !== undefined && <b>Undid commit {undid}</b>}
+        {!statement && commit.undoneTxId !== undefined && <b>Undid commit {commit.undoneTxId}</b>}
         {statement?.undoes && <b>Undid {plural(statement.batches.length, 'commit')}</b>}
         <Counts commit={commit} schema={schema} />
         {statement && (

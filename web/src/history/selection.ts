@@ -51,10 +51,10 @@ export const readSelected = async (database: string, filter: Filter, last: numbe
   const { text, parameters } = conditionOf(filter);
   const [row] = await connections().ask(
     database,
-    `CALL db.history($before) YIELD txId, time, user, metadata, undoneTxId, nodesCreated, nodesUpdated, nodesDeleted,
-       relationshipsCreated, relationshipsUpdated, relationshipsDeleted
-     WHERE ${text} AND undoneTxId IS NULL AND nodesCreated + nodesUpdated + nodesDeleted + relationshipsCreated +
-       relationshipsUpdated + relationshipsDeleted > 0
+    `CALL db.history($before) YIELD txId, time, user, metadata, undoneTxId, statementId, nodesCreated, nodesUpdated,
+       nodesDeleted, relationshipsCreated, relationshipsUpdated, relationshipsDeleted
+     WHERE ${text} AND (undoneTxId IS NULL OR statementId IS NULL) AND nodesCreated + nodesUpdated + nodesDeleted +
+       relationshipsCreated + relationshipsUpdated + relationshipsDeleted > 0
      RETURN count(*) AS count, min(txId) AS first, max(txId) AS last, collect(DISTINCT user)[..2] AS users,
        collect(DISTINCT metadata[$key])[..2] AS values`,
     { ...parameters, before: BigInt(last + 1) },

@@ -12,6 +12,7 @@ export interface Commit {
   metadata: Parameters;
   counts: Record<string, number>; // nodesCreated and so on
   schemaChanged: boolean;
+  undoneTxId?: number; // the commit that this one has undone
   // Set if this entry stands for all batches of a statement. `txId` is then the batch at which the list shows the entry.
   statement?: { id: number; batches: number[]; undoes: boolean };
 }
@@ -96,7 +97,7 @@ export const targetOf = async (database: string, txId: number): Promise<Target> 
 const readUpToBatch = async (database: string, { before, listed }: Start, condition: Condition) => {
   const rows = await askHistory(
     database,
-    `txId, time, user, metadata, schemaChanged, statementId, ${counters.join(', ')}`,
+    `txId, time, user, metadata, schemaChanged, statementId, undoneTxId, ${counters.join(', ')}`,
     `WHERE (statementId IS NULL OR NOT statementId IN $listed) AND ${condition.text} RETURN * LIMIT ${pageSize + 1}`,
     { ...condition.parameters, before: BigInt(before), listed: listed.map(BigInt) },
   );
@@ -108,6 +109,7 @@ const readUpToBatch = async (database: string, { before, listed }: Start, condit
     metadata: (row.metadata ?? {}) as Parameters,
     counts: countsOf(row),
     schemaChanged: row.schemaChanged === true,
+    undoneTxId: row.undoneTxId === null ? undefined : Number(row.undoneTxId),
     statement: row.statementId === null ? undefined : { id: Number(row.statementId), batches: [], undoes: false },
   }));
 };
@@ -160,17 +162,11 @@ export const readCommits = async (
 export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
   const rows = await askHistory(
     database,
-    'txId, metadata, undoneTxId',
-    `LIMIT $count WITH * WHERE coalesce(undoneTxId, metadata.undoes) IS NOT NULL RETURN txId, metadata, undoneTxId`,
+    'txId, undoneTxId',
+    'LIMIT $count WITH * WHERE undoneTxId IS NOT NULL RETURN txId, undoneTxId',
     { before: BigInt(last + 1), count: BigInt(last - oldest) },
   );
-  return standingUndos(
-    rows.map((row) => ({
-      txId: Number(row.txId),
-      metadata: (row.metadata ?? {}) as Parameters,
-      undoneTxId: row.undoneTxId === null ? undefined : Number(row.undoneTxId),
-    })),
-  );
+  return standingUndos(rows.map((row) => ({ txId: Number(row.txId), undoneTxId: Number(row.undoneTxId) })));
 };
 
 // `source` is the beginning of a statement, which binds the fields of Change and of Total.

@@ -14,7 +14,7 @@ import { capital, list, number } from '../ui/text';
 import { lookBefore } from './before';
 import { Changes, summarize } from './changes';
 import { readPreview, targetOf, type Total } from './source';
-import { metadataFor, undoStatement, type OnConflict, type Target } from './undos';
+import { undoStatement, type AfterTriggers, type OnConflict, type Target } from './undos';
 
 const mostNamed = 5; // the maximum number of commits that a sentence names
 
@@ -55,18 +55,31 @@ const resultText = (name: string, result: Parameters) => {
   return `${capital(name)} is undone${except}${changes && `: ${changes}`}`;
 };
 
-const choices: Record<OnConflict, string> = {
+const conflictChoices: Record<OnConflict, string> = {
   fail: 'Undo nothing',
   skip: 'Leave each such commit whole, and undo the others',
   split: 'Split each such commit, which may undo one half of a transfer',
 };
 
-const Choice = ({ chosen, choose }: { chosen: OnConflict; choose: (choice: OnConflict) => void }) => (
-  <fieldset class="on-conflict">
-    <legend>If a commit has a conflict</legend>
-    {(Object.keys(choices) as OnConflict[]).map((choice) => (
+const triggerChoices: Record<AfterTriggers, string> = {
+  fire: 'Fire them, for example to keep a count right',
+  skip: 'Skip them, for example so that no restored order is billed again',
+};
+
+interface ChoiceProps<T extends string> {
+  name: string;
+  legend: string;
+  choices: Record<T, string>;
+  chosen?: T;
+  choose: (choice: T) => void;
+}
+
+const Choice = <T extends string>({ name, legend, choices, chosen, choose }: ChoiceProps<T>) => (
+  <fieldset class="undo-option">
+    <legend>{legend}</legend>
+    {(Object.keys(choices) as T[]).map((choice) => (
       <label key={choice} class="choice">
-        <input type="radio" name="onConflict" checked={choice === chosen} onChange={() => choose(choice)} />
+        <input type="radio" name={name} checked={choice === chosen} onChange={() => choose(choice)} />
         <span>{choices[choice]}</span>
       </label>
     ))}
@@ -114,6 +127,9 @@ const Undo = (props: Props) => {
   const name = nameOf(target);
   const inBatches = target.kind !== 'commit';
   const [onConflict, setOnConflict] = useState<OnConflict>('fail');
+  // Only the server knows whether a trigger can write, and it refuses an undo that makes no choice then.
+  const [hasTriggers, setHasTriggers] = useState(false);
+  const [afterTriggers, setAfterTriggers] = useState<AfterTriggers>();
   const { value, failure } = useLoaded(
     async () => ({ preview: await readPreview(database, target, onConflict), previewed: onConflict }),
     [onConflict],
@@ -121,15 +137,19 @@ const Undo = (props: Props) => {
   const preview = value?.previewed === onConflict ? value.preview : undefined;
   const blocked = onConflict === 'fail' && preview?.totals.some(({ isConflict }) => isConflict);
   const hasWork = preview?.totals.some(({ isConflict, action }) => !isConflict && action !== 'keep');
-  const statement = undoStatement(target, onConflict);
+  const statement = undoStatement(target, onConflict, afterTriggers);
   const run = async () => {
     const refresh = async () => {
       await (isPast(chosen.value) ? toPresent() : refreshDatabase());
       done();
     };
     const [result] = await connections()
-      .write(database, statement, {}, metadataFor(statement))
+      .write(database, statement)
       .catch(async (error: unknown) => {
+        if (!afterTriggers && error instanceof Error && error.message.includes("afterTriggers: 'fire'")) {
+          setHasTriggers(true);
+          throw new Error('Nothing was undone yet. Choose whether the triggers fire, and then undo again.');
+        }
         if (inBatches) await refresh().catch(() => {}); // some batches may have been undone
         throw error;
       });
@@ -175,7 +195,7 @@ const Undo = (props: Props) => {
     <Action
       title={blocked ? `${capital(name)} of “${database}” cannot be undone yet` : `Undo ${name} of “${database}”?`}
       act={`Undo ${name}`}
-      statements={hasWork && !blocked ? [statement] : []}
+      statements={hasWork && !blocked && (!hasTriggers || afterTriggers) ? [statement] : []}
       run={run}
       danger={preview?.totals.some(({ action }) => action === 'delete')}
       other={
@@ -185,7 +205,12 @@ const Undo = (props: Props) => {
       }
     >
       {body()}
-      {inBatches && (blocked || onConflict !== 'fail') && <Choice chosen={onConflict} choose={setOnConflict} />}
+      {inBatches && (blocked || onConflict !== 'fail') && (
+        <Choice name="onConflict" legend="If a commit has a conflict" choices={conflictChoices} chosen={onConflict} choose={setOnConflict} />
+      )}
+      {hasTriggers && (
+        <Choice name="afterTriggers" legend="Triggers of this database write after each commit" choices={triggerChoices} chosen={afterTriggers} choose={setAfterTriggers} />
+      )}
     </Action>
   );
 };

@@ -9,7 +9,6 @@ import { isPast } from '../database/name';
 import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
 import { readHomes, type Homes } from '../graph/homes';
-import { metadataFor } from '../history/undos';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
 import { runCommand, type HelpEntry } from './commands';
@@ -217,8 +216,7 @@ const receive = async (
         first = false;
       },
     };
-    const config = { metadata: metadataFor(next.text) };
-    stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, receiver, config);
+    stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, receiver);
     return await stream.done;
   } catch (error) {
     if (next.cut) return undefined; // ended by us

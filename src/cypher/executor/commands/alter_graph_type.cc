@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
 #include <fmt/format.h>
 
+#include "base/checksum.h"
 #include "base/error_detail.h"
 #include "cypher/executor/commands/graph_type.h"
 #include "cypher/functions/entities.h"
@@ -11,6 +14,7 @@
 #include "graph/access/access_rights.h"
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/proven_rules.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/indexing/constraint_text.h"
 
 namespace graft::cypher {
@@ -37,6 +41,10 @@ using graph::EntityKind;
   refuse_element(name, ErrorDetail::kUnknownElementType, ErrorDetail::kUnknownElementType, "does not exist");
 }
 
+// Only constraints with the same subject can be equal, or exclude each other.
+using Subject = std::tuple<EntityKind, uint32_t, std::vector<graph::PropertyKeyId>>;
+Subject subject_of(const ConstraintDefinition& rule) { return {rule.entity, rule.label_or_type, rule.keys}; }
+
 class GraphTypeChange {
  public:
   GraphTypeChange(QueryContext& context, const GraphTypeCommand& command) : context_(context), command_(command) {}
@@ -49,11 +57,13 @@ class GraphTypeChange {
       wanted_ = independent_constraints(catalog());
     }
     for (const auto& [name, element] : command_.elements) change_element(name, element);
-    for (const std::string& name : command_.dropped_constraints) drop_named(name);
+    drop_named();
+    for (size_t i = 0; i < wanted_.size(); ++i) note_wanted(i);
     for (const CreateConstraintCommand* constraint : command_.constraints) add_named(definition_of(*constraint));
     check_elements();
     for (const ConstraintDefinition& constraint : wanted_) check_independent(catalog(), constraint, elements_);
     for (const auto& [name, element] : elements_) add_dependents(name, element);
+    share_keys_among_closed();
     replace_difference();
   }
 
@@ -107,10 +117,18 @@ class GraphTypeChange {
     elements_.erase(present);
   }
 
-  void drop_named(const std::string& name) {
-    if (std::erase_if(wanted_, [&](const ConstraintDefinition& c) { return c.name == name; }) != 0) return;
+  void drop_named() {
+    absl::flat_hash_set<std::string_view> names(command_.dropped_constraints.begin(),
+                                                command_.dropped_constraints.end());
+    std::erase_if(wanted_, [&](const ConstraintDefinition& c) { return names.erase(c.name) != 0; });
     // This fails, and says why: the constraint is unknown, or belongs to an element type or a typed schema.
-    if (std::ranges::count(command_.dropped_constraints, name) == 1) unwrap(context_.writer().drop_constraint(name));
+    for (const std::string& name : command_.dropped_constraints)
+      if (names.contains(name)) unwrap(context_.writer().drop_constraint(name));
+  }
+
+  void note_wanted(size_t position) {
+    wanted_by_subject_[subject_of(wanted_[position])].push_back(position);
+    if (!wanted_[position].name.empty()) wanted_by_name_.emplace(wanted_[position].name, position);
   }
 
   void check_compatible(const ConstraintDefinition& constraint, const ConstraintDefinition& other) const {
@@ -129,19 +147,22 @@ class GraphTypeChange {
   }
 
   void add_named(ConstraintDefinition constraint) {
-    for (const ConstraintDefinition& other : wanted_) check_compatible(constraint, other);
+    if (const auto namesake = wanted_by_name_.find(constraint.name); namesake != wanted_by_name_.end())
+      check_compatible(constraint, wanted_[namesake->second]);
+    for (const size_t other : wanted_by_subject_[subject_of(constraint)]) check_compatible(constraint, wanted_[other]);
     // The primary key of a typed schema stays, although it is no part of the graph type.
     if (constraint.entity == EntityKind::kNode &&
         catalog().schema(constraint.entity, constraint.label_or_type) != nullptr) {
       const std::string primary_key = graph::primary_constraint(catalog(), constraint.label_or_type);
-      for (const ConstraintDefinition& other : catalog().constraints())
-        if (other.name == primary_key) check_compatible(constraint, other);
+      const auto other = catalog().constraints().find(std::string_view(primary_key));
+      if (other != catalog().constraints().end()) check_compatible(constraint, *other);
     }
     const graph::IndexDefinition* index = catalog().index(constraint.name);
-    if (index != nullptr &&
-        !std::ranges::contains(catalog().constraints(), index->id, &ConstraintDefinition::backing_index))
+    // A constraint's index has the constraint's name.
+    if (index != nullptr && !catalog().constraints().contains(std::string_view(index->name)))
       throw_error(ErrorCode::kIndexNameTaken, "There already exists an index called '" + index->name + "'.");
     wanted_.push_back(std::move(constraint));
+    note_wanted(wanted_.size() - 1);
   }
 
   void check_elements() const {
@@ -180,44 +201,66 @@ class GraphTypeChange {
       if (property.is_required) add(ConstraintKind::kExists, {keys.back()});
       if (!property.type.empty()) add(ConstraintKind::kPropertyType, {keys.back()}).property_type = property.type;
     }
-    if (element.is_closed) add(ConstraintKind::kClosed, std::move(keys)).shape.shared_keys = keys_beside(name);
+    if (name.first == EntityKind::kNode)
+      for (const graph::PropertyKeyId key : keys) declared_keys_.emplace_back(token, key);
+    if (element.is_closed) add(ConstraintKind::kClosed, std::move(keys));
   }
 
   // A closed node may have the properties that its other labels declare. They are part of the rule, so that the rule is
-  // proven again when a declaration goes.
-  std::vector<std::pair<graph::LabelId, graph::PropertyKeyId>> keys_beside(const ElementName& closed) {
-    std::vector<std::pair<graph::LabelId, graph::PropertyKeyId>> shared;
-    for (const auto& [name, element] : elements_) {
-      if (closed.first != EntityKind::kNode || name.first != EntityKind::kNode || name == closed) continue;
-      WorkMeter::steps(element.properties.size());
-      for (const auto& [key, property] : element.properties) {
-        const graph::LabelId label = make(LateToken::kLabel, name.second);
-        shared.emplace_back(label, make(LateToken::kPropertyKey, key));
-      }
+  // proven again when a declaration goes. The first rule stores them for all, and so has to be added first.
+  void share_keys_among_closed() {
+    std::vector<ConstraintDefinition*> closed;
+    for (ConstraintDefinition& rule : wanted_)
+      if (rule.kind == ConstraintKind::kClosed && rule.entity == EntityKind::kNode) closed.push_back(&rule);
+    std::ranges::sort(declared_keys_);
+    if (closed.size() > 1 && !declared_keys_.empty() &&
+        graph::may_write_format(context_.view().unrecorded(), graph::kFormatWithSharedKeysHash)) {
+      const auto bytes = std::as_bytes(std::span(declared_keys_));
+      const uint64_t hash = checksum64({reinterpret_cast<const char*>(bytes.data()), bytes.size()}) | 1;  // never 0
+      for (ConstraintDefinition* rule : closed) rule->shape.shared_keys_hash = hash;
+      closed.front()->shape.shared_keys = std::move(declared_keys_);
+      return;
     }
-    std::ranges::sort(shared);
-    return shared;
+    for (ConstraintDefinition* rule : closed) {
+      WorkMeter::steps(declared_keys_.size());
+      std::ranges::copy_if(declared_keys_, std::back_inserter(rule->shape.shared_keys),
+                           [&](const auto& declared) { return declared.first != rule->label_or_type; });
+    }
   }
 
   void replace_difference() {
-    std::vector<ConstraintDefinition> present = independent_constraints(catalog());
-    std::ranges::copy_if(catalog().constraints(), std::back_inserter(present), &ConstraintDefinition::dependent);
-    std::vector<std::string> dropped;
-    for (const ConstraintDefinition& old : present) {
-      WorkMeter::steps(wanted_.size());
-      const auto kept = std::ranges::find_if(wanted_, [&](const ConstraintDefinition& c) {
-        return graph::same_rule(old, c) && (c.name.empty() || c.name == old.name);
+    const std::vector<ConstraintDefinition> independent = independent_constraints(catalog());
+    std::vector<const ConstraintDefinition*> present;
+    for (const ConstraintDefinition& rule : independent) present.push_back(&rule);
+    for (const ConstraintDefinition& rule : catalog().constraints())
+      if (rule.dependent) present.push_back(&rule);
+    absl::flat_hash_map<Subject, std::vector<const ConstraintDefinition*>> unwanted;
+    for (const ConstraintDefinition* rule : present) unwanted[subject_of(*rule)].push_back(rule);
+
+    std::vector<ConstraintDefinition> added;
+    for (ConstraintDefinition& rule : wanted_) {
+      std::vector<const ConstraintDefinition*>& similar = unwanted[subject_of(rule)];
+      WorkMeter::steps(1 + similar.size());
+      const auto kept = std::ranges::find_if(similar, [&](const ConstraintDefinition* old) {
+        return graph::same_rule(*old, rule) && (rule.name.empty() || rule.name == old->name);
       });
-      if (kept == wanted_.end()) dropped.push_back(old.name);
-      else wanted_.erase(kept);
+      if (kept == similar.end()) added.push_back(std::move(rule));
+      else similar.erase(kept);
     }
-    unwrap(context_.writer().replace_constraints(dropped, std::move(wanted_)));
+    std::vector<std::string> dropped;
+    for (const ConstraintDefinition* rule : present)
+      if (std::ranges::contains(unwanted[subject_of(*rule)], rule)) dropped.push_back(rule->name);
+    unwrap(context_.writer().replace_constraints(dropped, std::move(added)));
   }
 
   QueryContext& context_;
   const GraphTypeCommand& command_;
   ElementTypes elements_;
   std::vector<ConstraintDefinition> wanted_;
+  // The positions of the independent constraints in wanted_.
+  absl::flat_hash_map<Subject, std::vector<size_t>> wanted_by_subject_;
+  absl::flat_hash_map<std::string, size_t> wanted_by_name_;
+  std::vector<std::pair<graph::LabelId, graph::PropertyKeyId>> declared_keys_;  // by all node element types
 };
 
 }  // namespace

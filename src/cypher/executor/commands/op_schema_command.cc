@@ -28,14 +28,15 @@ using graph::Value;
 namespace {
 
 template <class T>
-const T* named(const std::vector<T>& definitions, const std::string& name) {
+const T* named(const graph::Definitions<T>& definitions, const std::string& name) {
   auto at = std::find_if(definitions.begin(), definitions.end(), [&](const T& d) { return d.name == name; });
   return name.empty() || at == definitions.end() ? nullptr : &*at;
 }
 
 template <class T>
 bool has_name_of(const T& existing, const T& wanted) {
-  return existing.name == (wanted.name.empty() ? graph::generated_name(wanted) : wanted.name);
+  const auto is_taken = [](const std::string&) { return false; };
+  return existing.name == (wanted.name.empty() ? graph::generated_name(wanted, is_taken) : wanted.name);
 }
 
 bool same_schema(const IndexDefinition& a, const IndexDefinition& b) {
@@ -289,7 +290,8 @@ class SchemaCommand final : public Operator {
 
   void refuse_conflicts(const ConstraintDefinition& definition, const ConstraintDefinition* same,
                         const ConstraintDefinition* alike) const {
-    if (same != nullptr && has_name_of(*same, definition) && same->property_type == definition.property_type) {
+    if (same != nullptr && has_name_of(*same, definition) &&
+        graph::same_property_type(same->property_type, definition.property_type)) {
       throw_error({ErrorCode::kEquivalentRuleExists,
                    "An equivalent constraint already exists, '" + constraint_text(catalog(), *same) + "'.",
                    ErrorDetail::kOfConstraint});

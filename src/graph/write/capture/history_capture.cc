@@ -40,8 +40,9 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
       effects.purges = effects.purges || request == HistoryRequest::kPurge;
       effects.is_undo = effects.is_undo || request == HistoryRequest::kProtect;
     }
+    if (r.kind == Kind::kHoldHistory) effects.hold = {r.id, r.start, r.end};
     if (r.kind == Kind::kEraseHistory) effects.erases_through = r.id;
-    if (r.kind == Kind::kCatalog && before == nullptr) before = undo.object_of<CatalogData>(r);
+    if (r.kind == Kind::kCatalog) before = undo.object_of<CatalogData>(r);
   }
   if (before != nullptr) note_schema_changes(*before, writer.catalog(), GraphView(writer.graph(), nullptr), &effects);
   if (catalog_before != nullptr) *catalog_before = std::move(before);
@@ -136,19 +137,6 @@ void for_each_changed_entity(const UndoLog& undo, F visit) {
     if (const std::optional<EntityRef> entity = r.changed_entity()) visit(*entity);
 }
 
-// Begins a change set. The header points into *buffer.
-std::optional<DecodedHeader> begin_change_set(const CommitHeader* header, const CommitEffects& effects,
-                                              std::string* buffer, std::string* out) {
-  ByteWriter w(out);
-  w.u8(kChangeSetFormat);
-  if (header == nullptr || !effects.concerns_history()) return std::nullopt;
-  buffer->clear();
-  encode_header(*header, effects.is_undo, buffer);
-  w.u8(static_cast<uint8_t>(ChangeKind::kCommitHeader));
-  w.bytes(*buffer);
-  return decode_header(*buffer);
-}
-
 void add_relationships_of(NodeId node, const GraphView& view, const EntitySet& among, std::vector<EntityRef>* out) {
   NeighbourCursor cursor;
   NeighbourRun run;
@@ -176,6 +164,18 @@ bool HistoryCapture::draft_events(Enrichment mode, uint64_t max_bytes) {
   }
   drafted_ = undo_.end();
   return true;
+}
+
+std::optional<DecodedHeader> HistoryCapture::begin_change_set(const CommitHeader* header, const CommitEffects& effects,
+                                                              std::string* out) {
+  ByteWriter w(out);
+  w.u8(kChangeSetFormat);
+  if (header == nullptr || !effects.concerns_history()) return std::nullopt;
+  header_bytes_.clear();
+  encode_header(*header, undos(), &header_bytes_);
+  w.u8(static_cast<uint8_t>(ChangeKind::kCommitHeader));
+  w.bytes(header_bytes_);
+  return decode_header(header_bytes_);
 }
 
 // Writes the commit's history record. May clear the undo log.
@@ -208,7 +208,7 @@ bool HistoryCapture::draft_record(Enrichment mode, uint64_t max_bytes) {
 
 void HistoryCapture::end_commit(const CommitHeader* header, std::string* out) {
   const CommitEffects effects = effects_of(undo_, writer_);
-  capture(effects, begin_change_set(header, effects, &header_bytes_, out));
+  capture(effects, begin_change_set(header, effects, out));
 }
 
 bool HistoryCapture::end_huge_commit(const CommitHeader& header, absl::FunctionRef<void(const RecordPart&)> visit) {
@@ -217,7 +217,7 @@ bool HistoryCapture::end_huge_commit(const CommitHeader& header, absl::FunctionR
   if (!draft_events(header.options.capture)) return true;
   undo_.clear();  // the record's parts reuse this space
   header_bytes_.clear();
-  encode_header(header, effects.is_undo, &header_bytes_);
+  encode_header(header, undos(), &header_bytes_);
   const std::optional<DecodedHeader> decoded = decode_header(header_bytes_);
   GRAFT_CHECK(decoded.has_value());
   for_each_record_part(*decoded, effects, events_, [&](const RecordPart& part) {
@@ -243,6 +243,7 @@ void HistoryCapture::HeldCommit::note(const UndoLog& undo, const CatalogData& ca
 
 void HistoryCapture::hold(Enrichment mode) {
   held_ = std::make_unique<HeldCommit>();
+  held_->undos = undos_;
   held_->effects = effects_of(undo_, writer_, &held_->catalog_before);
   draft_events(mode);
   std::swap(held_->events, events_);
@@ -281,7 +282,7 @@ void HistoryCapture::end_held_commit(const GraphView& head, const CommitHeader* 
   if (held_->catalog_before != nullptr)  // the format may have risen since
     note_schema_changes(*held_->catalog_before, writer_.catalog(), head, &effects);
   adopt_history(writer_.fork(), head.reader());
-  if (const auto decoded = begin_change_set(header, effects, &header_bytes_, out)) {
+  if (const auto decoded = begin_change_set(header, effects, out)) {
     const GraphView after(writer_.graph(), nullptr);
     if (effects.needs_events(decoded->options)) refresh_held_events(decoded->options.capture, head, after);
     record_commit(writer_.fork(), *decoded, effects, held_->events, after, head);

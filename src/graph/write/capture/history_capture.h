@@ -20,7 +20,10 @@ struct ChangeTarget;
 // Derives a commit's history record from its undo log, in the same way on the leader and on followers (ADR 0022).
 class HistoryCapture {
  public:
-  HistoryCapture(GraphWriter& writer, UndoLog& undo) : writer_(writer), undo_(undo) {}
+  HistoryCapture(GraphWriter& writer, UndoLog& undo, const std::vector<UndoNote>& undos)
+      : writer_(writer), undo_(undo), undos_(undos) {}
+
+  std::span<const UndoNote> undos() const { return is_holding() ? held_->undos : undos_; }
 
   // Keeps the events in `scratch` from now on. Drafting stops once has_room returns false.
   void spill_to(env::ScratchMemory* scratch, std::function<bool()> has_room);
@@ -48,6 +51,7 @@ class HistoryCapture {
  private:
   struct HeldCommit {
     CommitEffects effects;
+    std::vector<UndoNote> undos;
     std::shared_ptr<const CatalogData> catalog_before;  // null: it does not change the schema
     EventDraft events;
     EntitySet entities;                      // that it has written, also those without an event
@@ -58,11 +62,15 @@ class HistoryCapture {
   };
 
   bool has_room() const { return scratch_ == nullptr || scratch_has_room_(); }
+  // The result points into header_bytes_.
+  std::optional<DecodedHeader> begin_change_set(const CommitHeader* header, const CommitEffects& effects,
+                                                std::string* out);
   void capture(const CommitEffects& effects, const std::optional<DecodedHeader>& header);
   void refresh_held_events(Enrichment mode, const GraphView& head, const GraphView& after);
 
   GraphWriter& writer_;
   UndoLog& undo_;
+  const std::vector<UndoNote>& undos_;
   env::ScratchMemory* scratch_ = nullptr;
   std::function<bool()> scratch_has_room_;
   std::optional<DecodedHeader> replayed_header_;

@@ -6,11 +6,9 @@
 #include "base/check.h"
 #include "graph/access/access_records.h"
 #include "graph/catalog/catalog_data.h"
-#include "graph/catalog/stored_statement.h"
 #include "graph/erasure/erasure_records.h"
 #include "graph/pages/receipt_table.h"
 #include "graph/read/stored_size.h"
-#include "graph/write/maintenance/expiry.h"
 
 namespace graft::graph {
 namespace {
@@ -21,7 +19,7 @@ void erase_database_number(GraphMutations& transaction, const DatabaseRecord& da
   const GraphView& view = transaction.view().everything();
   const DatabaseNo number = database.number;
   auto expires_ms = dropping != nullptr ? purge_time_ms(database, dropping->time_ms) : std::nullopt;
-  if (dropping != nullptr && dropping->spares_snapshots) {
+  if (dropping != nullptr && dropping->is_replaced) {
     for (const KeptGraph& snapshot : snapshots_of(view, number))
       expires_ms =
           expires_ms == 0 || snapshot.expires_ms == 0 ? 0 : std::max(expires_ms.value_or(0), snapshot.expires_ms);
@@ -42,12 +40,13 @@ void erase_database_number(GraphMutations& transaction, const DatabaseRecord& da
 }
 
 // Also removes the privileges that name the database, so that a later database of that name does not inherit them.
-void erase_database_name(GraphMutations& transaction, const std::string& name, absl::FunctionRef<void()> check) {
+void erase_database_name(GraphMutations& transaction, const std::string& name, bool keeps_denials,
+                         absl::FunctionRef<void()> check) {
   transaction.set_system_record(database_key(name), name == kDefaultDatabase ? kDroppedRecord : "");
   for (auto& [role_name, role] : all_roles(transaction.view())) {
     check();
-    if (std::erase_if(role.privileges, [&](const Privilege& p) { return p.database == name; }) > 0)
-      transaction.set_system_record(role_key(role_name), encode_role(role));
+    const auto goes = [&](const Privilege& p) { return p.database == name && !(keeps_denials && p.deny); };
+    if (std::erase_if(role.privileges, goes) > 0) transaction.set_system_record(role_key(role_name), encode_role(role));
   }
 }
 
@@ -55,7 +54,7 @@ void erase_unfinished_name(GraphMutations& transaction, const DatabaseRecord& un
   GRAFT_CHECK(unfinished.copying);
   for (const auto& [alias, target] : all_aliases(transaction.view()))
     if (target == unfinished.name) erase_alias(transaction, alias);
-  erase_database_name(transaction, unfinished.name, [] {});
+  erase_database_name(transaction, unfinished.name, false, [] {});
 }
 
 }  // namespace
@@ -64,25 +63,24 @@ void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
   transaction.set_system_record(database_key(database.name), encode_database(database));
 }
 
-Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content) {
-  if (const std::optional<uint64_t> limit = database.options.max_bytes;
-      limit && graph_size(content.reader(), kCountOnLane).data_bytes + catalog_bytes(content.reader()) > *limit) {
-    return Error{ErrorCode::kDatabaseFull,
-                 fmt::format("The data is larger than the maxSize of the database '{}', so nothing has changed. Raise "
-                             "the limit in OPTIONS, or with ALTER DATABASE.",
-                             database.name)};
-  }
-  pause_expiry(content, &database.options);
-  // A paused `after` trigger gets the commits from now on when it is resumed.
-  for (const StoredStatementPtr& statement : content.catalog_data().stored_statements()) {
-    const HistoryOptions history = history_options(database.options);
-    if (statement->occasion == StoredStatement::Occasion::kAfterCommit && history.keeps_records() &&
-        history.capture == Enrichment::kOff)
-      database.options.enrichment = Enrichment::kDiff;
-  }
+Status open_database(GraphMutations& transaction, DatabaseRecord database, const DatabaseDescription& description) {
+  GRAFT_TRY(inherit_denials(
+      transaction.view().everything(), description.denials, description.source, database.name,
+      [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); }));
+  database.options = description.options;
   database.copying = false;
   put_database(transaction, database);
   return {};
+}
+
+Status check_max_size(const GraphView& content, const DatabaseOptions& options, const std::string& name) {
+  if (!options.max_bytes ||
+      graph_size(content.reader(), kCountOnLane).data_bytes + catalog_bytes(content.reader()) <= *options.max_bytes)
+    return {};
+  return Error{ErrorCode::kDatabaseFull,
+               fmt::format("The data is larger than the maxSize of the database '{}', so nothing has changed. Raise "
+                           "the limit in OPTIONS, or with ALTER DATABASE.",
+                           name)};
 }
 
 void erase_alias(GraphMutations& transaction, std::string_view alias) {
@@ -102,19 +100,12 @@ bool holds_anything(const GraphView& graph) {
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check) {
   erase_database_number(transaction, database, dropping);  // first, because it keeps the denials
-  erase_database_name(transaction, database.name, check);
+  erase_database_name(transaction, database.name, dropping != nullptr && dropping->is_replaced, check);
   if (dropping != nullptr) return;
   // A predecessor that was dropped as a whole is another database, and can still be undropped.
   std::vector<KeptGraph> earlier = dropped_databases(transaction.view().everything(), database.name);
   for (; !earlier.empty() && earlier.back().owner == kEarlierState; earlier.pop_back())
     KeptChanges(transaction).purge(earlier.back());
-}
-
-Status inherit_denials(GraphMutations& transaction, const Denials& denials, const std::string& source,
-                       const std::string& target) {
-  return inherit_denials(
-      transaction.view().everything(), denials, source, target,
-      [&](std::string_view key, std::string_view value) { transaction.set_system_record(key, value); });
 }
 
 bool holds_no_values(const GraphView& graph) {
@@ -126,18 +117,17 @@ Origin fresh_origin(const GraphView& records) { return {{}, newest_erasure(recor
 
 Status undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name) {
   const GraphView& records = transaction.view().everything();
-  const std::optional<Denials> kept = decode_denials(records.system_record(kept_denials_key(dropped.number)));
-  GRAFT_TRY(inherit_denials(transaction, kept.value_or(Denials()), dropped.name, name));
-  if (dropped.owner == kEarlierState)
-    GRAFT_TRY(inherit_denials(transaction, denials_of(records, dropped.name), dropped.name, name));
+  Denials denials = decode_denials(records.system_record(kept_denials_key(dropped.number))).value_or(Denials());
+  if (dropped.owner == kEarlierState) denials.append_range(denials_of(records, dropped.name));
   KeptChanges changes(transaction);
   changes.inherit_origin(dropped.number, dropped.number);  // keeps the former name in the lineage
   changes.forget(dropped);
   DatabaseRecord database = dropped.database;
   database.name = name;
   ++database.undrops;
-  pause_expiry(GraphView(transaction.view().version().in(database.number)), &database.options);
-  put_database(transaction, database);
+  const GraphView content(transaction.view().version().in(database.number));
+  GRAFT_TRY(open_database(transaction, database,
+                          DatabaseDescription::of_copy(content, database.options, std::move(denials), dropped.name)));
   transaction.set_system_record(database_number_key(database.number), name);
   DatabaseCounts counts = database_counts(transaction.view());
   ++counts.databases;
@@ -161,9 +151,12 @@ Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view,
                            name)};
 }
 
-Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
-               const GraphView& content, const Dropping& dropping) {
-  GRAFT_CHECK(database_key(opened.name) != database_key(unfinished.name));
+Status finish_database(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
+                       const DatabaseDescription& description, const GraphView& content, const Dropping& dropping) {
+  GRAFT_TRY(check_max_size(content, description.options, opened.name));
+  opened.number = unfinished.number;
+  opened.undrops = 0;
+  if (opened.name == unfinished.name) return open_database(transaction, std::move(opened), description);
   if (const std::optional<DatabaseRecord> replaced = find_database(transaction.view(), opened.name)) {
     GRAFT_CHECK(replaced->name == opened.name);
     KeptChanges changes(transaction);
@@ -177,10 +170,8 @@ Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, Da
     erase_database_number(transaction, *replaced, &replacing);
   }
   erase_unfinished_name(transaction, unfinished);
-  opened.number = unfinished.number;
-  opened.undrops = 0;
   transaction.set_system_record(database_number_key(opened.number), opened.name);
-  return open_with_content(transaction, std::move(opened), content);
+  return open_database(transaction, std::move(opened), description);
 }
 
 }  // namespace graft::graph

@@ -4,8 +4,8 @@
 // checks privileges.
 //
 // A copy or restore uses many commits to fill an unfinished database, which refuses clients meanwhile. An unfinished
-// database that will replace an existing one has a temporary name until swap_in(). The existing database keeps serving
-// until then, and a failure loses no data.
+// database that will replace an existing one has a temporary name until finish_database(). The existing database keeps
+// serving until then, and a failure loses no data.
 
 #include <optional>
 #include <string>
@@ -14,7 +14,7 @@
 #include <absl/functional/function_ref.h>
 
 #include "graph/access/database_records.h"
-#include "graph/access/denials.h"
+#include "graph/write/databases/database_description.h"
 #include "graph/write/databases/kept_changes.h"
 #include "graph/write/mutations.h"
 
@@ -24,22 +24,21 @@ namespace graft::graph {
 inline constexpr std::string_view kRestoringSuffix = ".restoring", kCopyingSuffix = "~copying";
 
 void put_database(GraphMutations& transaction, const DatabaseRecord& database);
-// The last step of a copy, and of a restore from a backup or snapshot: opens the database to clients. Fails with
-// kDatabaseFull if `content` exceeds the database's maxSize. Pauses expiry, which would otherwise delete old data
-// before a user could inspect it.
-Status open_with_content(GraphMutations& transaction, DatabaseRecord database, const GraphView& content);
+// The only way in which a database with content opens to clients. `database` gives its name, number and state.
+Status open_database(GraphMutations& transaction, DatabaseRecord database, const DatabaseDescription& description);
+// Fails with kDatabaseFull if `content` exceeds the maxSize in `options`.
+Status check_max_size(const GraphView& content, const DatabaseOptions& options, const std::string& name);
 void erase_alias(GraphMutations& transaction, std::string_view alias);
 // Whether the graph has any data or schema. Unused labels, types and property keys do not count.
 bool holds_anything(const GraphView& graph);
 // Drops a database and the privileges that name it, but not its aliases. The graph is kept for UNDROP if the database's
 // history options allow that. If `dropping` is null, the graph is destroyed, along with its earlier contents
-// (kEarlierState). `check` is called once for each role, and may throw to cancel.
+// (kEarlierState). The denials stay if a new database takes the name (Dropping::is_replaced). `check` is called once
+// for each role, and may throw to cancel.
 void erase_database(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping,
                     absl::FunctionRef<void()> check);
 // The database regains its denials. An earlier content also gets those that its database has now.
 Status undrop_database(GraphMutations& transaction, const KeptGraph& dropped, const std::string& name);
-Status inherit_denials(GraphMutations& transaction, const Denials& denials, const std::string& source,
-                       const std::string& target);
 // Whether the graph has nothing that an erasure could concern: no entity, stored statement or receipt.
 bool holds_no_values(const GraphView& graph);
 // The origin of a database whose pages hold nothing of any other database.
@@ -50,9 +49,9 @@ void erase_unfinished_database(GraphMutations& transaction, const DatabaseRecord
 // now an alias, or belongs to a database created after `unfinished`.
 Result<std::optional<DatabaseRecord>> database_to_replace(const GraphView& view, const DatabaseRecord& unfinished,
                                                           const std::string& name);
-// Opens `unfinished` with the name, state and options of `opened`. An existing database of that name is dropped, and
-// its privileges, aliases and snapshots pass to the new database. `content` is a view of the graph of `unfinished`.
-Status swap_in(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
-               const GraphView& content, const Dropping& dropping);
+// Opens `unfinished` with the name and state of `opened`. Another database of that name is dropped, and its privileges,
+// aliases and snapshots pass to the new database. `content` is a view of the graph of `unfinished`.
+Status finish_database(GraphMutations& transaction, const DatabaseRecord& unfinished, DatabaseRecord opened,
+                       const DatabaseDescription& description, const GraphView& content, const Dropping& dropping);
 
 }  // namespace graft::graph

@@ -71,7 +71,7 @@ bool has_rules_for_the_end(const CatalogData& source) {
 
 Result<uint64_t> copy_unfinished_schemas(const CatalogData& source, CopyPosition* at, GraphTransaction& target) {
   for (; at->schema < source.schemas().size(); ++at->schema, at->next = 0) {
-    const LabelSchema& schema = source.schemas()[at->schema];
+    const LabelSchema& schema = *std::next(source.schemas().begin(), static_cast<ptrdiff_t>(at->schema));
     if (!schema.validating) continue;
     GRAFT_TRY_ASSIGN(const uint64_t next, copy_schema_if_it_fits(source, schema, at->next, kCopiedPerStep, target));
     if (next != kNoId) return next;

@@ -102,7 +102,7 @@ class BacklogCollector {
     for (bool more = history_.seek(tx); more && tx <= last; ++tx) {
       CommitSummary summary;
       const bool fires = open_fragment(history_.fragment(), &summary) && summary.events() != 0 && !progress.skips(tx) &&
-                         !is_trigger_author(decode_origin(summary.origin, 0).author);
+                         fires_after_triggers(decode_origin(summary.origin, 0).author);
       std::string record;
       for (; more && history_.fragment().tx == tx; more = history_.next()) {
         if (bytes.size() + record.size() + history_.fragment().encoded.size() > room) {
@@ -197,6 +197,10 @@ CommitAuthor trigger_author(const StoredStatement& trigger, const StoredProgress
 
 bool is_trigger_author(const CommitAuthor& author) {
   return author.user.empty() && author.client.empty() && metadata_value(author).find(kTriggerNameKey) != nullptr;
+}
+
+bool fires_after_triggers(const CommitAuthor& author) {
+  return !is_trigger_author(author) && std::ranges::none_of(author.undos, &UndoNote::skips_triggers);
 }
 
 bool is_backlog_piece(const Receipt& receipt) {

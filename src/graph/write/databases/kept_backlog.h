@@ -31,6 +31,7 @@ std::vector<std::string> backlog_warnings(const GraphView& present, std::string_
 // The author of a run's commit. It notes the progress before the run, which the history has nowhere else.
 CommitAuthor trigger_author(const StoredStatement& trigger, const StoredProgress& before);
 bool is_trigger_author(const CommitAuthor& author);
+bool fires_after_triggers(const CommitAuthor& author);
 
 bool is_backlog_piece(const Receipt& receipt);
 bool has_kept_backlog(const GraphView& view, const StoredStatement& trigger);  // false also after an erasure

@@ -131,7 +131,9 @@ Status restore_snapshot(GraphMutations& transaction, const KeptGraph& snapshot, 
     changes.put(unwanted);
     changes.purge(unwanted);
   }
-  return open_with_content(transaction, *database, view);
+  GRAFT_TRY(check_max_size(view, database->options, database->name));
+  // The database keeps its name, and with it its denials.
+  return open_database(transaction, *database, DatabaseDescription::of_copy(view, database->options, {}, ""));
 }
 
 }  // namespace graft::graph

@@ -24,7 +24,8 @@ inline constexpr DatabaseNo kEarlierState = 1;
 struct Dropping {
   std::string user;
   uint64_t time_ms = 0;
-  bool spares_snapshots = false;  // keep the dropped database until its snapshots expire
+  // An empty database takes its name and its denials. The dropped database is kept until its snapshots expire.
+  bool is_replaced = false;
   bool replaces_content = false;  // the database lives on with other content
 };
 

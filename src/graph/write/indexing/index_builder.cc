@@ -155,10 +155,7 @@ Status IndexBuilder::build_whole(const IndexDefinition& index) {
 
 // A change that does not concern readers of the catalog: the index serves them as before, or not yet.
 void IndexBuilder::change_index(const IndexDefinition& changed) {
-  remember_catalog();
-  CatalogData& catalog = writer_.edit_catalog();
-  for (IndexDefinition& d : catalog.edit_indexes())
-    if (d.id == changed.id) d = changed;
+  catalog_.replace(*writer_.catalog().index(changed.id), changed);
 }
 
 void IndexBuilder::change_progress(IndexId index, uint64_t next) {
@@ -172,24 +169,20 @@ void IndexBuilder::change_progress(IndexId index, uint64_t next) {
 // index stays, so that people can see why it failed.
 void IndexBuilder::fail_index(const IndexDefinition& index, const std::string& why) {
   drop_pages(index);
-  remember_catalog();
-  CatalogData& catalog = writer_.edit_catalog();
-  size_t owners = std::erase_if(catalog.edit_constraints(), [&](const ConstraintDefinition& c) {
-    if (c.backing_index != index.id) return false;
-    std::erase_if(catalog.edit_schemas(), [&](const LabelSchema& s) {
-      return s.entity == EntityKind::kNode && c.name == primary_constraint(catalog, s.label_or_type);
-    });
-    return true;
-  });
-  if (owners != 0) {
-    std::erase_if(catalog.edit_indexes(), [&](const IndexDefinition& d) { return d.id == index.id; });
-  } else {
-    for (IndexDefinition& d : catalog.edit_indexes()) {
-      if (d.id != index.id) continue;
-      d.state = IndexState::kFailed;
-      d.failure = why;
-    }
+  const IndexDefinition* const listed = writer_.catalog().index(index.id);
+  if (listed == nullptr) return;  // a successor
+  const ConstraintDefinition* const owner = writer_.catalog().constraint(listed->name);
+  if (owner == nullptr || owner->backing_index != index.id) {
+    IndexDefinition failed = *listed;
+    failed.state = IndexState::kFailed;
+    failed.failure = why;
+    return change_index(failed);
   }
+  const LabelSchema* const schema = writer_.catalog().schema(EntityKind::kNode, owner->label_or_type);
+  if (schema != nullptr && owner->name == primary_constraint(writer_.catalog(), schema->label_or_type))
+    catalog_.remove(*schema);
+  catalog_.remove(*owner);
+  catalog_.remove(*listed);
 }
 
 bool IndexBuilder::has_work(const IndexDefinition& listed) const {
@@ -242,14 +235,10 @@ Status IndexBuilder::begin_rebuild(IndexId id, IndexId successor, const Analysis
 }
 
 void IndexBuilder::finish_rebuild(IndexId id, const IndexDefinition& successor) {
-  remember_catalog();
   if (mode_ == WriteMode::kChecked) terms_.write_dropped_index(id);
   remember({.kind = UndoRecord::Kind::kDroppedIndex, .token = id});
   writer_.forget_index(id);
-  CatalogData& catalog = writer_.edit_catalog();
-  std::vector<IndexDefinition>& indexes = catalog.edit_indexes();
-  std::erase_if(indexes, [&](const IndexDefinition& d) { return d.id == id; });
-  indexes.insert(std::ranges::upper_bound(indexes, successor.id, {}, &IndexDefinition::id), successor);
+  catalog_.replace(*writer_.catalog().index(id), successor);
 }
 
 // Drops the successor's pages. The caller changes or removes the index definition.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "graph/search/analysis_version.h"
+#include "graph/write/catalog_editor.h"
 #include "graph/write/indexing/run_merge.h"
 #include "graph/write/indexing/uniqueness_check.h"
 #include "graph/write/undo_log.h"
@@ -22,9 +23,9 @@ inline bool splits_text(const IndexDefinition& index) {
 // member reaches the same state from the same calls. The caller records those calls in its change set.
 class IndexBuilder {
  public:
-  IndexBuilder(GraphWriter& writer, UndoLog& undo, WriteSet& terms, const WriteMode& mode,
+  IndexBuilder(GraphWriter& writer, CatalogEditor& catalog, UndoLog& undo, WriteSet& terms, const WriteMode& mode,
                const UniquenessCheck& uniqueness)
-      : writer_(writer), undo_(undo), terms_(terms), mode_(mode), uniqueness_(uniqueness) {}
+      : writer_(writer), catalog_(catalog), undo_(undo), terms_(terms), mode_(mode), uniqueness_(uniqueness) {}
 
   // Whether these labels or types have too many entities to be processed at once.
   bool is_large(EntityKind entity, const std::vector<uint32_t>& tokens) const;
@@ -49,10 +50,6 @@ class IndexBuilder {
   void remember(const UndoRecord& record) {
     if (keeps_undo_log(mode_)) undo_.push(record);
   }
-  void remember_catalog() {
-    if (mode_ == WriteMode::kChecked) terms_.write_history();  // a shadow that is being filled has the old catalog
-    if (keeps_undo_log(mode_)) undo_.push(UndoRecord::Kind::kCatalog, writer_.shared_catalog());
-  }
 
   SortedBuild sorted_build(IndexId index) const { return {writer_.reader(), writer_.meta(), index}; }
   bool begins_sorted_build(const IndexDefinition& index) const;
@@ -72,6 +69,7 @@ class IndexBuilder {
   std::optional<IndexDefinition> maintained_index(IndexId id) const;  // one in the catalog, or the successor of one
 
   GraphWriter& writer_;
+  CatalogEditor& catalog_;
   UndoLog& undo_;
   WriteSet& terms_;
   const WriteMode& mode_;

@@ -33,7 +33,7 @@ struct SortedBuildCase {
   }
 
   bool is_of_nodes() const { return definition.entity == EntityKind::kNode; }
-  IndexState state() { return follower.view().catalog().indexes().at(0).state; }
+  IndexState state() { return follower.view().catalog().indexes().begin()->state; }
   SortedBuild build(const GraphView& view) const { return {view.reader(), view.meta(), definition.id}; }
   uint64_t any_id() { return std::next(model.begin(), static_cast<ptrdiff_t>(random() % model.size()))->first; }
   Value new_value() {
@@ -115,7 +115,7 @@ struct SortedBuildCase {
     ids.reserve(model.size());
     for (const auto& [id, value] : model) ids.push_back(id);
     std::ranges::stable_sort(ids, [&](uint64_t a, uint64_t b) { return compare_order(model[a], model[b]) < 0; });
-    const IndexDefinition& index = view.catalog().indexes().at(0);
+    const IndexDefinition& index = *view.catalog().indexes().begin();
     EXPECT_EQ(index.state, IndexState::kOnline);
     EXPECT_EQ(drain(*view.index_range(index.id, nullptr, nullptr, false)), ids);
     std::erase_if(ids, [&](uint64_t id) { return model[id].type() != ValueType::kString; });

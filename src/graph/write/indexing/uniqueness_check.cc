@@ -62,16 +62,26 @@ Status UniquenessCheck::check_plain(const IndexDefinition& index, const IndexKey
   return {};
 }
 
-// twin: the other entity with the same values, when both exist.
-Error UniquenessCheck::duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const {
-  const CatalogData& catalog = writer_.catalog();
-  bool node = index.entity == EntityKind::kNode;
+bool UniquenessCheck::has_hidden_key(const IndexDefinition& index, uint64_t id, PropertyKeyId except) const {
   const RestrictedReads* reads = restricted_ ? restricted_->restriction() : nullptr;
-  auto hidden = [&](uint64_t id) {
-    return id != kNoId && std::any_of(index.keys.begin(), index.keys.end(),
-                                      [&](PropertyKeyId key) { return !reads->sees_property(index.entity, id, key); });
-  };
-  const bool secret = reads != nullptr && (hidden(other) || hidden(twin));
+  return reads != nullptr && std::ranges::any_of(index.keys, [&](PropertyKeyId key) {
+           return key != except && !reads->sees_property(index.entity, id, key);
+         });
+}
+
+Error UniquenessCheck::duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const {
+  return describe(index, other, twin, has_hidden_key(index, other) || has_hidden_key(index, twin));
+}
+
+Error UniquenessCheck::duplicate_by_write(const IndexDefinition& index, uint64_t other, uint64_t id,
+                                          PropertyKeyId given) const {
+  return describe(index, other, kNoId, has_hidden_key(index, other) || has_hidden_key(index, id, given));
+}
+
+// twin: the other entity with the same values, when both exist.
+Error UniquenessCheck::describe(const IndexDefinition& index, uint64_t other, uint64_t twin, bool secret) const {
+  const CatalogData& catalog = writer_.catalog();
+  const bool node = index.entity == EntityKind::kNode;
   std::string text = node ? "Node(" : "Relationship(";
   if (secret) {
     text = std::string(node ? "A node" : "A relationship") + " that you may not see in full already exists with the ";
@@ -99,7 +109,7 @@ Status UniquenessCheck::check_pair_unique(const IndexDefinition& index, Relation
   const RelationshipId other =
       find_in_pair(GraphView(writer_.graph(), nullptr), index, ends.start, ends.end, value, id);
   if (other == kNoId) return {};
-  Error error = duplicate(index, other);
+  Error error = duplicate_by_write(index, other, id, index.keys[0]);
   error.message += " between the same two nodes";
   return error;
 }

@@ -23,10 +23,17 @@ class UniquenessCheck {
   // Refuses a nested value in a unique index, since a null inside makes its equality unknown. Parameters as above.
   Status check_plain(const IndexDefinition& index, const IndexKey& encoded, uint64_t id, PropertyKeyId key = kNoToken,
                      const Value& value = {}) const;
-  Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin = kNoId) const;
+  // The errors for two existing entities with equal values, and for a write that would make `id` equal to `other`.
+  // `given` is the property whose value the write supplies, if any. Neither reveals a value that the user may not read.
+  Error duplicate(const IndexDefinition& index, uint64_t other, uint64_t twin) const;
+  Error duplicate_by_write(const IndexDefinition& index, uint64_t other, uint64_t id,
+                           PropertyKeyId given = kNoToken) const;
   Status check_pair_unique(const IndexDefinition& index, RelationshipId id, const Value& value) const;
 
  private:
+  bool has_hidden_key(const IndexDefinition& index, uint64_t id, PropertyKeyId except = kNoToken) const;
+  Error describe(const IndexDefinition& index, uint64_t other, uint64_t twin, bool secret) const;
+
   const GraphWriter& writer_;
   const std::optional<GraphView>& restricted_;
 };

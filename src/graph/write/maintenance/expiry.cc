@@ -139,6 +139,21 @@ std::vector<ExpiryRule> expiry_rules(const CatalogData& catalog) {
   return rules;
 }
 
+CommitAuthor expiry_author() {
+  CommitAuthor author;
+  encode_value(Value::map({{"graft.expiry", Value::boolean(true)}}), &author.metadata);
+  return author;
+}
+
+bool is_expiry_author(const CommitAuthor& author) {
+  return author.user.empty() && author.client.empty() && author.metadata == expiry_author().metadata;
+}
+
+bool expiry_runs(const GraphView& view) {
+  return !database_of(view).value_or(DatabaseRecord()).options.expiry.paused &&
+         !expiry_rules(view.catalog_data()).empty();
+}
+
 bool pause_expiry(const GraphView& graph, DatabaseOptions* options) {
   if (expiry_rules(graph.catalog_data()).empty()) return false;
   options->expiry.paused = true;

@@ -35,6 +35,11 @@ struct ExpiryRule {
 };
 std::vector<ExpiryRule> expiry_rules(const CatalogData& catalog);
 
+// The metadata of this author lets readers of the history tell expiry from deletions by users.
+CommitAuthor expiry_author();
+bool is_expiry_author(const CommitAuthor& author);
+bool expiry_runs(const GraphView& view);  // the graph has a rule, and is not paused
+
 // Pauses expiry in *options, so that the old data of a copy or restore is not deleted before a user can inspect it.
 // Returns false, and changes nothing, if the graph has no expiry rule.
 bool pause_expiry(const GraphView& graph, DatabaseOptions* options);

@@ -79,15 +79,17 @@ Status check_required_keys(const CatalogData& catalog, EntityKind kind, uint32_t
 }
 
 // Whether a kClosed rule lets an entity with these labels, or this type, have the property.
-inline bool is_declared(const ConstraintDefinition& closed, std::span<const uint32_t> tokens, PropertyKeyId key) {
+inline bool is_declared(const CatalogData& catalog, const ConstraintDefinition& closed,
+                        std::span<const uint32_t> tokens, PropertyKeyId key) {
   return std::ranges::contains(closed.keys, key) || std::ranges::any_of(tokens, [&](uint32_t label) {
-           return std::ranges::binary_search(closed.shape.shared_keys, std::pair(label, key));
+           return std::ranges::binary_search(catalog.lookup().shared_keys(closed), std::pair(label, key));
          });
 }
 
 // Whether a kClosed rule allows further properties to a node that also has this label.
-inline bool shares_keys(const ConstraintDefinition& rule, LabelId label) {
-  return std::ranges::binary_search(rule.shape.shared_keys, label, {}, &std::pair<LabelId, PropertyKeyId>::first);
+inline bool shares_keys(const CatalogData& catalog, const ConstraintDefinition& rule, LabelId label) {
+  return std::ranges::binary_search(catalog.lookup().shared_keys(rule), label, {},
+                                    &std::pair<LabelId, PropertyKeyId>::first);
 }
 
 }  // namespace graft::graph

@@ -114,7 +114,7 @@ Status RuleChecker::check_lost_label(NodeId id, std::optional<LabelId> label) {
     for (const Rule* rule : lookup.constraints_on(EntityKind::kNode, own)) {
       if (rule->kind == ConstraintKind::kImpliedLabel && is_lost(rule->shape.tokens[0]))
         GRAFT_TRY(check_implied_label(*rule, id));
-      if (label && shares_keys(*rule, *label)) GRAFT_TRY(check_closed(*rule, id));
+      if (label && shares_keys(catalog(), *rule, *label)) GRAFT_TRY(check_closed(*rule, id));
     }
   }
   for (const ConstraintKind kind : {ConstraintKind::kSourceLabel, ConstraintKind::kTargetLabel}) {

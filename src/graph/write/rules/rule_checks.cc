@@ -119,7 +119,8 @@ Status RuleChecker::check_stored_type(const Rule& rule, uint64_t id) {
   return Error{ErrorCode::kConstraintViolation,
                fmt::format("{} required to have property `{}` of type `{}`, but it is {}",
                            entity_with_token(catalog(), rule.entity, id, rule.label_or_type),
-                           catalog().property_key_name(key), rule.property_type, to_text(value)),
+                           catalog().property_key_name(key), rule.property_type,
+                           may_quote(rule.entity, id, key) ? to_text(value) : "a value that you may not see"),
                ErrorDetail::kPropertyType};
 }
 
@@ -147,7 +148,7 @@ Status RuleChecker::check_closed(const Rule& rule, uint64_t id) {
 }
 
 Status RuleChecker::check_declared(const Rule& rule, uint64_t id, PropertyKeyId key) {
-  if (is_declared(rule, writer_.labels_or_type(rule.entity, id), key)) return {};
+  if (is_declared(catalog(), rule, writer_.labels_or_type(rule.entity, id), key)) return {};
   const std::string property =
       may_quote(rule.entity, id, key) ? "the property `" + catalog().property_key_name(key) + "`" : "a property";
   return violation(rule, id,

@@ -78,7 +78,8 @@ Status RuleGuard::may_remove_label(NodeId id, LabelId label) const {
   if (!std::ranges::contains(labels, label)) return {};
   for (const LabelId own : labels)
     for (const Rule* rule : lookup().constraints_on(EntityKind::kNode, own))
-      if (shares_keys(*rule, label) && !sees_inputs(*rule, id)) return check_needs_hidden("properties");
+      if (shares_keys(writer_.catalog(), *rule, label) && !sees_inputs(*rule, id))
+        return check_needs_hidden("properties");
   for (const ConstraintKind kind : {ConstraintKind::kSourceLabel, ConstraintKind::kTargetLabel})
     for (const Rule* rule : lookup().constraints_of_kind(kind))
       if (rule->shape.tokens[0] == label && !sees_all_relationships(user(), {&rule->label_or_type, 1}))

@@ -77,6 +77,7 @@ Result<std::string> changes_for_shadow(std::string_view change_set) {
       case kSystemRecord:
       case kCommitHeader:
       case kTrimHistory:
+      case kHoldHistory:
       case kRepackSlice:
       case kStagePart:
       case kDropStaged:
