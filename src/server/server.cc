@@ -445,11 +445,14 @@ std::shared_ptr<cypher::VectorIndexes> Server::make_vector_indexes() {
 HttpServices Server::http_services(const Site& site) {
   const env::Address address{own_member(config_).ip, config_.port};
   http_forwarder_ = std::make_shared<HttpForwarder>(roles_.io, doors_.clock, *replica_);
+  QueryApiServices::PublicPasswordCheck check_password;
+  if (platform_.local_addresses != nullptr && !config_.disable_auth)
+    check_password = std::bind_front(&Server::check_public_password, this);
   QueryApi& query_api = query_api_.emplace(
       roles_.io, roles_.worker, doors_.clock, doors_.random, &memory_->requests, address.to_string(),
       [this](std::shared_ptr<env::Connection> connection) { return bolt_->accept(connection); },
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },
-      http_forwarder_);
+      http_forwarder_, std::move(check_password));
   RestApi& rest_api = rest_api_.emplace(
       query_api.services(), doors_.random, uint64_t{config_.query_memory_mb} << 20,
       [this](std::string_view origin, std::string_view host) { return check_page_origin(origin, host); },

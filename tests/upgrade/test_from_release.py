@@ -100,6 +100,9 @@ def change_graph_type(leader):
     """Both versions have to derive the same rules from it, also while the older format is held."""
     leader.write("ALTER CURRENT GRAPH TYPE ADD {(:Left => {a :: INTEGER} CLOSED), (:Right => {b :: STRING} CLOSED)}")
     leader.write("ALTER CURRENT GRAPH TYPE DROP {(:Left =>), (:Right =>)}")
+    leader.write("ALTER CURRENT GRAPH TYPE ADD {(:Left => {a :: INTEGER | STRING})}")
+    leader.write("ALTER CURRENT GRAPH TYPE ALTER {(:Left => {a :: STRING | INTEGER})}")
+    leader.write("ALTER CURRENT GRAPH TYPE DROP {(:Left =>)}")
 
 
 def test_there_and_back_and_there_under_load(tmp_path, old):

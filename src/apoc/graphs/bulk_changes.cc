@@ -4,6 +4,7 @@
 #include "apoc/procedures/definition.h"
 #include "cypher/procedures/entity_changes.h"
 #include "cypher/procedures/schema_text.h"
+#include "graph/catalog/shape_rules.h"
 #include "graph/read/proven_rules.h"
 #include "graph/value/cypher_text.h"
 
@@ -123,14 +124,35 @@ void drop_schema(QueryContext& context) {
   }
 }
 
+// The schema goes after the data, so that data which stays keeps its rules. Only the minimums go first, because a batch
+// would leave nodes without their relationships. A trial lets a refusal come before any change.
+void prepare_to_drop_schema(const ProcedureCall& call) {
+  bool is_allowed = !call.batches->commits();  // otherwise an error rolls the whole statement back
+  if (!is_allowed) {
+    const Status trial = call.batches->run([&] {
+      drop_schema(call.query);
+      is_allowed = true;
+      throw_error(ErrorCode::kProcedureCallFailed, "This error rolls the trial back.");
+    });
+    if (!is_allowed) unwrap(trial);
+  }
+  unwrap(call.batches->run([&] {
+    for (const graph::ConstraintDefinition& rule : graph::proven_constraints(call.query.view().catalog())) {
+      if (graph::is_minimum(rule))
+        rows_of(call.query, "DROP CONSTRAINT " + graph::quoted_name(rule.name), {}, QueryType::kSchema);
+    }
+  }));
+}
+
 Rows truncate_graph(const ProcedureCall& call) {
   require_unrestricted(call.query.view());
   const ApocConfig config(call.arguments[0]);
   const int64_t batch_size = config.integer("batchSize", 10'000);
-  // First, so that a refusal leaves the data, and so that no rule stands in the way of a batch.
-  if (config.flag("dropSchema", false)) unwrap(call.batches->run([&] { drop_schema(call.query); }));
+  const bool drops_schema = config.flag("dropSchema", false);
+  if (drops_schema) prepare_to_drop_schema(call);
   total_or_failure(iterate(call, "MATCH ()-[r]->() RETURN r", "DELETE r", batch_size));
   total_or_failure(iterate(call, "MATCH (n) RETURN n", "DETACH DELETE n", batch_size));
+  if (drops_schema) unwrap(call.batches->run([&] { drop_schema(call.query); }));
   return make_rows({});
 }
 

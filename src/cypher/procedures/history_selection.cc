@@ -10,10 +10,12 @@
 #include "cypher/functions/moment_text.h"
 #include "cypher/procedures/history_rows.h"
 #include "cypher/procedures/history_time.h"
+#include "graph/catalog/stored_statement.h"
 #include "graph/history/event_values.h"
 #include "graph/history/moment.h"
 #include "graph/history/time_limit.h"
 #include "graph/value/cypher_text.h"
+#include "graph/write/databases/kept_backlog.h"
 #include "graph/write/maintenance/expiry.h"
 
 namespace graft::cypher {
@@ -171,23 +173,21 @@ CommitSelection selection_of(const ProcedureCall& call, UndoForm form, const gra
   return one;
 }
 
-// What the undo of an expiry brings back would expire again at once.
-void leave_out_expiry(CommitSelection* selection) {
-  selection->match_author = [match = std::move(selection->match_author)](const graph::CommitAuthor& author) {
-    using enum CommitSelection::Match;
-    const CommitSelection::Match result = match ? match(author) : kYes;
-    return result == kYes && graph::is_expiry_author(author) ? kLeftOut : result;
+void leave_out(bool (*is_meant)(const graph::CommitAuthor&), CommitSelection::Match as, CommitSelection* selection) {
+  selection->match_author = [is_meant, as, match = std::move(selection->match_author)](const auto& author) {
+    const CommitSelection::Match result = match ? match(author) : CommitSelection::Match::kYes;
+    return result == CommitSelection::Match::kYes && is_meant(author) ? as : result;
   };
 }
 
 void refuse_empty_selection(const ProcedureCall& call, UndoForm form, const graph::SelectedCommits& selected,
                             const std::string& database) {
   if (selected.count != 0) return;
-  if (!selected.left_out.empty()) {
+  if (!selected.expiries.empty()) {
     throw_error(ErrorCode::kProcedureCallFailed,
                 fmt::format("Nothing was undone. Commit {} has deleted expired data, which would expire again at once. "
                             "First run ALTER DATABASE {} SET OPTION expiry 'PAUSED'.",
-                            selected.left_out.front(), graph::cypher_name(database)));
+                            selected.expiries.front(), graph::cypher_name(database)));
   }
   if (form != UndoForm::kCommit) return;
   const int64_t tx = call.arguments[0].as_integer();
@@ -199,6 +199,15 @@ void refuse_empty_selection(const ProcedureCall& call, UndoForm form, const grap
 
 }  // namespace
 
+graph::CatalogData::StoredStatements after_triggers_of(const graph::GraphView& view) {
+  graph::CatalogData::StoredStatements triggers = view.catalog_data().stored_statements();
+  std::erase_if(triggers, [](const graph::StoredStatementPtr& stored) {
+    return stored->occasion != graph::StoredStatement::Occasion::kAfterCommit ||
+           stored->state == graph::StoredStatement::State::kStopped;
+  });
+  return triggers;
+}
+
 UndoRequest undo_request(const ProcedureCall& call, UndoForm form) {
   const graph::GraphView& view = whole_graph(call);
   const graph::DatabaseRecord database = graph::database_of(view.unrecorded()).value_or(graph::DatabaseRecord());
@@ -206,7 +215,12 @@ UndoRequest undo_request(const ProcedureCall& call, UndoForm form) {
   UndoRequest request{.on_conflict = conflict_option(call.arguments[1]),
                       .after_triggers = triggers_option(call.arguments[1])};
   CommitSelection selection = selection_of(call, form, window);
-  if (graph::expiry_runs(view.unrecorded())) leave_out_expiry(&selection);
+  // What the undo of an expiry brings back would expire again at once.
+  if (graph::expiry_runs(view.unrecorded()))
+    leave_out(graph::is_expiry_author, CommitSelection::Match::kExpiry, &selection);
+  // Triggers that fire correct their own data. To reverse their commits too would correct a count twice.
+  if (request.after_triggers == AfterTriggers::kFire && !selection.tx_ids && !after_triggers_of(view).empty())
+    leave_out(graph::is_trigger_author, CommitSelection::Match::kTrigger, &selection);
 
   const Sum128 hash = hash_of_selection(view, call.arguments[0]);
   uint64_t fixed_ms = end_receipt_time_ms(call, database.options);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "cypher/procedures/registry.h"
+#include "graph/catalog/catalog_data.h"
 #include "graph/write/selection_undo.h"
 
 namespace graft::cypher {
@@ -22,6 +23,9 @@ struct UndoRequest {
   std::optional<graph::Receipt> end_receipt;
   graph::HistoryHold hold;  // for as long as that receipt lasts
 };
+
+// The `after` triggers that will see a commit, now or when they are resumed.
+graph::CatalogData::StoredStatements after_triggers_of(const graph::GraphView& view);
 
 // Checks the user's privileges, and selects in the statement's view. Throws QueryError.
 UndoRequest undo_request(const ProcedureCall& call, UndoForm form);

@@ -41,11 +41,7 @@ bool trigger_may_write(QueryContext& query, const graph::StoredStatement& trigge
 // A trigger that bills each new order must not fire for a restored one, but a trigger that counts orders has to. So
 // only the caller can decide. Returns whether the undo has to be hidden from the triggers.
 bool skips_triggers(const ProcedureCall& call, UndoForm form, AfterTriggers choice) {
-  graph::CatalogData::StoredStatements triggers = call.query.view().catalog_data().stored_statements();
-  std::erase_if(triggers, [](const graph::StoredStatementPtr& stored) {
-    return stored->occasion != graph::StoredStatement::Occasion::kAfterCommit ||
-           stored->state == graph::StoredStatement::State::kStopped;
-  });
+  const graph::CatalogData::StoredStatements triggers = after_triggers_of(call.query.view());
   if (triggers.empty() || choice == AfterTriggers::kFire) return false;
   if (choice == AfterTriggers::kSkip) {
     if (call.caller.rights != nullptr && !call.caller.rights->administers_database()) {
@@ -83,8 +79,8 @@ void apply_step(const ProcedureCall& call, UndoForm form, const UndoRequest& req
   QueryContext& query = call.query;
   graph::GraphMutations& transaction = query.writer();
   const graph::TxId tx = step.plan.tx();
-  const graph::UndoNote note{tx, step.outcome == UndoStep::Outcome::kSplit, form != UndoForm::kCommit,
-                             skips_triggers(call, form, request.after_triggers)};
+  const graph::UndoNote note{tx, step.outcome == UndoStep::Outcome::kSplit || step.verdict.passes_over_creation,
+                             form != UndoForm::kCommit, skips_triggers(call, form, request.after_triggers)};
   try {
     const size_t position = transaction.change_position();
     unwrap(step.plan.apply(step.verdict, transaction, query.options().change_bytes));
@@ -167,7 +163,11 @@ class SelectionUndoRun {
 
   UndoReport run() && {
     require_ended(call_, request_.selected);
-    if (request_.selected.pending.empty()) return {};
+    if (request_.selected.pending.empty()) {
+      const graph::HistoryState history = graph::read_history_state(start_.reader());
+      if (std::ranges::contains(history.holds, request_.hold.holder, &graph::HistoryHold::holder)) release_history();
+      return {};
+    }
     skips_triggers(call_, form_, request_.after_triggers);  // fails before the first commit, if at all
     // The undo may be refused, and the commit that then removes the cause must not end the window.
     unwrap(call_.batches->run([&] {
@@ -178,9 +178,14 @@ class SelectionUndoRun {
     try {
       while (const graph::TxId tx = undo_.next_commit()) undo_one(tx);
     } catch (const QueryError& error) {
+      const bool is_refusal = error.code == ErrorCode::kForbidden || error.code == ErrorCode::kConstraintViolation;
+      if (is_refusal && !has_begun()) release_history();
       throw_error(with_progress(error.error()));
     }
-    if (report_.skipped.empty() && report_.split.empty()) release_history();
+    graph::HistoryHold for_the_rest = request_.hold;
+    for_the_rest.is_limited = 1;
+    if ((report_.skipped.empty() && report_.split.empty()) || !has_begun()) release_history();
+    else unwrap(call_.batches->run([&] { call_.query.writer().hold_history(for_the_rest); }));
     return std::move(report_);
   }
 
@@ -208,8 +213,7 @@ class SelectionUndoRun {
         listed += step->verdict.conflict->message + '\n';
     }
     if (conflicts == 0) return;
-    const bool has_begun = selected.pending.size() != selected.count || !selected.splits.empty();
-    if (!has_begun) release_history();
+    if (!has_begun()) release_history();
     const std::string selection =
         selected.statement_id == 0 ? "the selection" : fmt::format("{{statement: {}}}", selected.statement_id);
     Error error{ErrorCode::kProcedureCallFailed,
@@ -260,6 +264,12 @@ class SelectionUndoRun {
 
   bool has_committed() const { return report_.counts != graph::EventCounts{}; }
 
+  // Whether this call or an earlier one has reversed a part of the selection.
+  bool has_begun() const {
+    const graph::SelectedCommits& selected = request_.selected;
+    return has_committed() || selected.pending.size() != selected.count || !selected.splits.empty();
+  }
+
   Error with_progress(Error error) const {
     const graph::SelectedCommits& selected = request_.selected;
     if (!error.message.ends_with('.') && !error.message.ends_with(')')) error.message += '.';
@@ -298,7 +308,8 @@ std::unique_ptr<ProcedureRows> undo_in_batches(const ProcedureCall& call, UndoFo
   };
   for (graph::List* list : {&report.skipped, &report.split, &report.conflicts})
     row.push_back(Value::list(std::move(*list)));
-  row.insert(row.end(), {list_of(selected.schema_changes), history_number(selected.newer), list_of(selected.left_out)});
+  row.insert(row.end(), {list_of(selected.schema_changes), history_number(selected.newer), list_of(selected.expiries),
+                         list_of(selected.trigger_commits)});
   return make_rows({std::move(row)});
 }
 
@@ -333,7 +344,8 @@ void add_undo_procedures(ProcedureRegistry& registry) {
                                  {"conflicts", "LIST<STRING>"},
                                  {"schemaChanges", "LIST<INTEGER>"},
                                  {"newerCommits", "INTEGER"},
-                                 {"expiries", "LIST<INTEGER>"}});
+                                 {"expiries", "LIST<INTEGER>"},
+                                 {"triggerCommits", "LIST<INTEGER>"}});
   registry.add({.name = "db.undo.commits",
                 .inputs = undo_inputs(UndoForm::kSelection),
                 .outputs = std::move(outputs),

@@ -97,6 +97,9 @@ std::vector<SchemaTask> SchemaLookup::tasks() const {
   }
   absl::flat_hash_set<std::string_view> names;  // the rules of a shared proof have one task
   for (const ConstraintDefinition* rule : validating_constraints_) {
+    if (!tasks.empty() && tasks.back().kind == SchemaTask::Kind::kCheckConstraint &&
+        tasks.back().constraint == task_name_of(*rule))
+      continue;
     if (names.insert(task_name_of(*rule)).second)
       tasks.push_back({SchemaTask::Kind::kCheckConstraint, kNoToken, task_name_of(*rule)});
   }

@@ -8,7 +8,7 @@
 namespace graft::graph {
 namespace {
 
-constexpr uint8_t kSplitUndoFlag = 1, kSelectionUndoFlag = 2, kSkipsTriggersFlag = 4;
+constexpr uint8_t kSplitUndoFlag = 1, kSelectionUndoFlag = 2, kSkipsTriggersFlag = 4, kOtherChangesFlag = 8;
 
 }  // namespace
 
@@ -54,7 +54,8 @@ void encode_header(const CommitHeader& header, std::span<const UndoNote> undos, 
   for (const UndoNote& undo : undos) {
     w.varint(undo.tx);
     w.u8(static_cast<uint8_t>((undo.is_split ? kSplitUndoFlag : 0) | (undo.by_selection ? kSelectionUndoFlag : 0) |
-                              (undo.skips_triggers ? kSkipsTriggersFlag : 0)));
+                              (undo.skips_triggers ? kSkipsTriggersFlag : 0) |
+                              (undo.is_alone ? 0 : kOtherChangesFlag)));
   }
 }
 
@@ -93,8 +94,8 @@ RecordOrigin decode_origin(std::string_view bytes, uint64_t commit_time_us) {
   while (in.ok() && !in.done()) {
     const TxId tx = in.varint();
     const uint8_t flags = in.u8();
-    author.undos.push_back(
-        {tx, (flags & kSplitUndoFlag) != 0, (flags & kSelectionUndoFlag) != 0, (flags & kSkipsTriggersFlag) != 0});
+    author.undos.push_back({tx, (flags & kSplitUndoFlag) != 0, (flags & kSelectionUndoFlag) != 0,
+                            (flags & kSkipsTriggersFlag) != 0, (flags & kOtherChangesFlag) == 0});
   }
   if (author.undos.empty() && undone_by_selection != 0)
     author.undos.push_back({.tx = undone_by_selection, .by_selection = true});

@@ -37,9 +37,10 @@ struct BatchOrigin {
 // Records that a commit has reversed an earlier one.
 struct UndoNote {
   TxId tx = 0;
-  bool is_split = false;        // conflicting changes of `tx` have stayed
-  bool by_selection = false;    // the commit is one step of the undo of a selection, and has no other changes
+  bool is_split = false;        // some changes of `tx` were not reversed, and a later undo may have to
+  bool by_selection = false;    // the commit is one step of the undo of a selection
   bool skips_triggers = false;  // no `after` trigger fires for the commit; needs kFormatWithHeldHistory
+  bool is_alone = true;         // the commit changes no entity outside its undos
 };
 
 // The origin of a commit. Without enrichment only the user names, the metadata and `batch` are kept.

@@ -59,15 +59,23 @@ Result<TxId> start_of(const CommitSelection& selection, const HistoryState& wind
 CommitSelection::Match match_commit(const CommitSelection& selection, TxId statement_id, TxId tx,
                                     const CommitAuthor& author) {
   using enum CommitSelection::Match;
-  const auto is_listed = [&](TxId any) {
-    return selection.tx_ids && std::ranges::binary_search(*selection.tx_ids, any);
-  };
-  if (tx > selection.until || (selection.tx_ids && !is_listed(tx))) return kNo;
+  if (tx > selection.until || (selection.tx_ids && !std::ranges::binary_search(*selection.tx_ids, tx))) return kNo;
   if (selection.statement && author.batch.statement_id(tx) != statement_id) return kNo;
   const bool is_named = selection.statement || selection.tx_ids;
-  const bool is_step = std::ranges::any_of(author.undos, &UndoNote::by_selection);
-  if (is_step && (!is_named || is_listed(author.undone_tx()))) return kNo;
+  if (!is_named && std::ranges::any_of(author.undos, &UndoNote::by_selection)) return kNo;
   return selection.match_author ? selection.match_author(author) : kYes;
+}
+
+// Whether the commit does nothing but reverse commits of the selection.
+Result<bool> only_undoes_selected(const CommitSelection& selection, const SelectedCommits& selected,
+                                  const CommitAuthor& author, HistoryCursor& history) {
+  for (const UndoNote& note : author.undos) {
+    if (!note.is_alone || note.tx <= selected.start) return false;
+    GRAFT_TRY_ASSIGN(const RecordedCommit undone, read_commit(history, note.tx));
+    if (match_commit(selection, selected.statement_id, note.tx, undone.author) != CommitSelection::Match::kYes)
+      return false;
+  }
+  return !author.undos.empty();
 }
 
 }  // namespace
@@ -120,11 +128,15 @@ Result<SelectedCommits> select_commits(const storage::PageReader& history, const
     selected.cancelled.insert(reversal.by.begin(), reversal.by.end());
     if (commit.is_undo) selected.undos.insert(tx);
 
-    const CommitSelection::Match match = match_commit(selection, selected.statement_id, tx, commit.author);
+    CommitSelection::Match match = match_commit(selection, selected.statement_id, tx, commit.author);
+    if (match == kYes) {
+      GRAFT_TRY_ASSIGN(const bool is_redundant, only_undoes_selected(selection, selected, commit.author, cursor));
+      if (is_redundant) match = kNo;
+    }
     if (match == kYes && tx > selected.end) ++selected.newer;
     if (match == kHidden && tx <= selected.end) return hidden_author();
-    if (match == kLeftOut && tx <= selected.end && commit.events != 0 && !reversal.is_whole)
-      selected.left_out.push_back(tx);
+    if ((match == kExpiry || match == kTrigger) && tx <= selected.end && commit.events != 0 && !reversal.is_whole)
+      (match == kExpiry ? selected.expiries : selected.trigger_commits).push_back(tx);
     const bool is_selected = match == kYes && tx <= selected.end;
     if (is_selected && selection.statement) selected.statement_token = commit.author.batch.token;
     if (is_selected && commit.changed_schema) selected.schema_changes.push_back(tx);
@@ -137,6 +149,11 @@ Result<SelectedCommits> select_commits(const storage::PageReader& history, const
         reversals[note.tx].is_whole |= !note.is_split;
         reversals[note.tx].by.push_back(tx);
       }
+    } else {
+      // The part that this undo had reversed is back, although a later undo has reversed all the rest.
+      for (const UndoNote& note : commit.author.undos)
+        if (const auto later = reversals.find(note.tx); note.is_split && later != reversals.end())
+          later->second.is_whole = false;
     }
   }
 

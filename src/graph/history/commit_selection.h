@@ -16,10 +16,11 @@ namespace graft::graph {
 
 // A commit is selected if it meets all conditions. One of `after`, `statement` and `tx_ids` must give the start.
 //
-// A commit of an undo in batches (UndoNote::by_selection) is selected only by `statement` or `tx_ids`, and never
-// together with the commit that it has reversed. A repeated undo therefore cannot reverse its own work.
+// A commit that consists of undos is never selected together with the commits that it has reversed. A commit of an undo
+// in batches (UndoNote::by_selection) is selected only by `statement` or `tx_ids`, so a repeated undo cannot reverse
+// its own work.
 struct CommitSelection {
-  enum class Match : uint8_t { kNo, kYes, kHidden, kLeftOut };
+  enum class Match : uint8_t { kNo, kYes, kHidden, kExpiry, kTrigger };  // the last two are left out, and listed
 
   std::optional<TxId> after;  // must be in the window, or its base
   TxId until = UINT64_MAX;
@@ -38,13 +39,13 @@ struct SelectedCommits {
     uint64_t events = 0;
   };
 
-  TxId start = 0, end = 0;           // the selection lies in (start, end]
-  size_t count = 0;                  // of the commits that changed entities, including those that have been undone
-  std::vector<Commit> pending;       // those that have not been undone as a whole, newest first
-  std::vector<TxId> left_out;        // see Match::kLeftOut
-  std::vector<TxId> schema_changes;  // the commits that changed the schema, which an undo leaves alone
-  size_t newer = 0;                  // the commits that only CommitSelection::fixed_end excludes
-  TxId statement_id = 0;             // these two are set only for CommitSelection::statement
+  TxId start = 0, end = 0;      // the selection lies in (start, end]
+  size_t count = 0;             // of the commits that changed entities, including those that have been undone
+  std::vector<Commit> pending;  // those that have not been undone as a whole, newest first
+  std::vector<TxId> expiries, trigger_commits;  // see Match
+  std::vector<TxId> schema_changes;             // the commits that changed the schema, which an undo leaves alone
+  size_t newer = 0;                             // the commits that only CommitSelection::fixed_end excludes
+  TxId statement_id = 0;                        // these two are set only for CommitSelection::statement
   uint64_t statement_token = 0;
 
   // These two cover all commits after the selection's start, whether selected or not.

@@ -10,6 +10,8 @@
 //  H3  A record is cut into fragments, which do not span pages. Fragments up to base_tx may be left at the front.
 //  H4  Pages are numbered in sequence, and no number is used twice. Only the last page, the tail, changes.
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -42,13 +44,15 @@ constexpr storage::PageNo history_page_no(uint64_t page) { return page & ((1u <<
 inline constexpr uint64_t kUnknownTime = UINT64_MAX;
 
 // Keeps the records after a commit for an undo that has begun, whatever the limits of time and size are. Only a purge
-// or an erasure removes them. The hold of several undos ends only with its time.
+// or an erasure removes them.
 struct HistoryHold {
-  static constexpr uint64_t kSeveral = 0;
-  uint64_t holder = kSeveral;  // a hash of the undo's selection
+  static constexpr uint64_t kSeveral = 0;  // nobody releases such a hold, so it ends with its time
+  uint64_t holder = kSeveral;              // a hash of the undo's selection
   TxId after_tx = 0;
   uint64_t until_us = 0;  // 0: there is no hold
-  bool keeps(TxId tx, uint64_t now_us) const { return tx > after_tx && now_us < until_us; }
+  // The undo has ended, and has left commits with conflicts, which its caller may never finish. So the hold also ends
+  // when the history has grown to max_bytes, which the commit that takes the hold sets.
+  uint64_t is_limited = 0, max_bytes = 0;
 };
 inline constexpr uint8_t kFormatWithHeldHistory = 11;
 
@@ -72,11 +76,21 @@ struct HistoryState {
   // The next two fields exist from format 10 on, and are stored only once one of them is set.
   uint64_t undo_time_us = 0;  // the time of the newest undo, from which the age of all older records is counted
   TxId erased_tx = 0;         // the newest commit that left the window by an erasure or a purge, and not by trimming
-  HistoryHold hold;           // from format 11 on, and stored only while there is one
+  std::array<HistoryHold, 4> holds;  // from format 11 on, and stored only while there is one
+
+  bool has_hold() const {
+    return std::ranges::any_of(holds, [](const HistoryHold& hold) { return hold.until_us != 0; });
+  }
+  TxId held_after(uint64_t now_us) const {  // UINT64_MAX: no record is held
+    TxId after_tx = UINT64_MAX;
+    for (const HistoryHold& hold : holds)
+      if (now_us < hold.until_us) after_tx = std::min(after_tx, hold.after_tx);
+    return after_tx;
+  }
 };
 inline constexpr size_t kShortHistoryStateBytes = offsetof(HistoryState, spared_tx);
 inline constexpr size_t kMediumHistoryStateBytes = offsetof(HistoryState, undo_time_us);
-inline constexpr size_t kUnheldHistoryStateBytes = offsetof(HistoryState, hold);
+inline constexpr size_t kUnheldHistoryStateBytes = offsetof(HistoryState, holds);
 inline constexpr uint8_t kFormatWithProtectedHistory = 10;
 HistoryState read_history_state(const storage::PageReader& reader);
 bool has_history(const storage::PageReader& reader);

@@ -35,7 +35,7 @@ std::optional<Fragment> surplus_fragment(const storage::PageReader& reader, cons
   Fragment oldest;
   if (state.first_offset >= page.size() || !read_fragment(page.substr(state.first_offset), &oldest))
     return std::nullopt;
-  if (state.hold.keeps(oldest.tx, now_us)) return std::nullopt;
+  if (oldest.tx > state.held_after(now_us)) return std::nullopt;
   const bool is_needed = is_protected(state, options, now_us);
   if (oldest.tx <= state.base_tx || (!is_needed && is_expired(oldest.time_us, options, now_us))) return oldest;
   const bool recent = is_needed || now_us - std::min(oldest.time_us, now_us) < kSparedMicros;
@@ -62,7 +62,7 @@ void erase_history_pages(storage::Fork& fork, uint64_t from, uint64_t to, bool a
 void write_history_state(storage::Fork& fork, const HistoryState& state) {
   size_t size = state.spared_tx != 0 ? kMediumHistoryStateBytes : kShortHistoryStateBytes;
   if (state.undo_time_us != 0 || state.erased_tx != 0) size = kUnheldHistoryStateBytes;
-  if (state.hold.until_us != 0) size = sizeof(state);
+  if (state.has_hold()) size = sizeof(state);
   std::memcpy(fork.put(kMetaTable, kHistoryStatePage, size), &state, size);
 }
 
@@ -103,22 +103,25 @@ class HistoryWriter {
     if (state.capturing != 0 && !capturing) ++state.stream_generation;
     state.capturing = capturing ? 1 : 0;
     if (is_undo) state.undo_time_us = now_us;
-    if (now_us >= state.hold.until_us) state.hold = {};
-    if (state.hold.until_us == 0 && is_expired(std::max(state.last_time_us, state.undo_time_us), options, now_us))
-      clear();
+    for (HistoryHold& hold : state.holds)
+      if (now_us >= hold.until_us || (hold.is_limited != 0 && state.bytes > hold.max_bytes)) hold = {};
+    if (!state.has_hold() && is_expired(std::max(state.last_time_us, state.undo_time_us), options, now_us)) clear();
     return now_us;
   }
 
-  void change_hold(const HistoryHold& asked) {
-    HistoryHold& hold = state.hold;
-    const bool is_own = hold.until_us == 0 || hold.holder == asked.holder;
-    if (asked.until_us == 0) {
-      if (is_own) hold = {};
-      return;
+  void change_hold(HistoryHold asked, const HistoryOptions& options) {
+    for (HistoryHold& hold : state.holds)
+      if (hold.holder == asked.holder) hold = {};
+    if (asked.until_us == 0) return;
+    asked.after_tx = std::max(asked.after_tx, state.base_tx);
+    asked.max_bytes = state.bytes + kSparedFactor * std::min(options.keep_bytes, UINT64_MAX / 2 / kSparedFactor);
+    // The place is a free one, or else that of the hold that ends first, which the new hold then includes.
+    HistoryHold& place = *std::ranges::min_element(state.holds, {}, &HistoryHold::until_us);
+    if (place.until_us != 0) {
+      asked = {HistoryHold::kSeveral, std::min(asked.after_tx, place.after_tx),
+               std::max(asked.until_us, place.until_us), std::min(asked.is_limited, place.is_limited), asked.max_bytes};
     }
-    const TxId after_tx = std::max(asked.after_tx, state.base_tx);
-    hold = {is_own ? asked.holder : HistoryHold::kSeveral,
-            hold.until_us == 0 ? after_tx : std::min(after_tx, hold.after_tx), std::max(hold.until_us, asked.until_us)};
+    place = asked;
   }
 
   void take_tx_id(uint64_t now_us) {
@@ -178,7 +181,8 @@ class HistoryWriter {
   }
 
   void set_base(TxId tx, uint64_t time_us) {
-    if (tx > state.hold.after_tx) state.hold = {};  // the undo cannot continue
+    for (HistoryHold& hold : state.holds)
+      if (tx > hold.after_tx) hold = {};  // the undo cannot continue
     state.base_tx = tx;
     state.base_time_us = state.since_us = time_us;
   }
@@ -213,7 +217,7 @@ class HistoryWriter {
   // Table numbers are reused in a ring. Drop the oldest records before their table is reused, regardless of retention.
   void vacate_table_of(uint64_t page) {
     while ((page >> kHistorySegmentBits) - (state.first_page >> kHistorySegmentBits) >= kHistoryTables) {
-      state.hold = {};
+      state.holds = {};
       const std::optional<Fragment> oldest = surplus_fragment(fork_.reader(), state, {.keep_seconds = 0}, 0);
       if (!oldest) return;  // damaged, and reported by the store
       drop(*oldest);
@@ -264,7 +268,7 @@ void record_commit(storage::Fork& fork, const DecodedHeader& header, const Commi
   const bool recorded = effects.needs_events(options);
   const uint64_t now_us = writer.begin_commit(header.time_us, options, effects.is_undo,
                                               [&] { return recorded && was_empty_before(events, after); });
-  if (effects.hold) writer.change_hold(*effects.hold);
+  if (effects.hold) writer.change_hold(*effects.hold, options);
   if (recorded ? !events.empty() || !effects.schema_changes.empty() : effects.changed || effects.irreversible) {
     writer.take_tx_id(now_us);
     if (recorded) {

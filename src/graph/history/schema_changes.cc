@@ -18,7 +18,8 @@ bool has_object(const CatalogData& catalog, const IndexDefinition& index) {
 
 bool has_object(const CatalogData& catalog, const ConstraintDefinition& constraint) {
   const ConstraintDefinition* other = catalog.constraint(constraint.name);
-  return other != nullptr && same_rule(*other, constraint);
+  // Members of format 10 derive the same record, and they compare the texts of types.
+  return other != nullptr && same_rule(*other, constraint) && other->property_type == constraint.property_type;
 }
 
 bool has_object(const CatalogData& catalog, const LabelSchema& schema) {

@@ -16,7 +16,7 @@ HistoryState readable_history(const GraphView& view, uint64_t now_us) {
   const std::optional<uint64_t> seconds = database_of(view).value_or(DatabaseRecord()).options.history.seconds;
   if (!seconds || now_us < state.undo_time_us + kept_micros(*seconds)) return state;
   if (!history.seek_time(now_us - kept_micros(*seconds))) return state;
-  if (state.hold.keeps(history.fragment().tx, now_us) && !history.seek(state.hold.after_tx)) return state;
+  if (const TxId held = state.held_after(now_us); history.fragment().tx > held && !history.seek(held)) return state;
   if (const Fragment& expired = history.fragment(); expired.tx > state.base_tx) {
     state.base_tx = expired.tx;
     state.base_time_us = state.since_us = expired.time_us;
@@ -28,7 +28,7 @@ uint64_t next_expiry_us(const storage::PageReader& reader, uint64_t keep_seconds
   HistoryCursor history(reader);
   const bool has_record = history.seek_first();
   // A hold may end at any time, so the caller has to look again.
-  if (has_record && history.state().hold.keeps(history.fragment().tx, now_us)) return now_us + kept_micros(1);
+  if (has_record && history.fragment().tx > history.state().held_after(now_us)) return now_us + kept_micros(1);
   return std::max(has_record ? history.fragment().time_us : now_us, history.state().undo_time_us) +
          kept_micros(keep_seconds);
 }

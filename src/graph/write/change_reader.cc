@@ -83,7 +83,7 @@ Change ChangeReader::read(ChangeKind kind) {
       return record;
     }
     case ChangeKind::kTrimHistory: return change::TrimHistory{static_cast<HistoryRequest>(below(3))};
-    case ChangeKind::kHoldHistory: return HistoryHold{in_.u64(), in_.varint(), in_.varint()};
+    case ChangeKind::kHoldHistory: return HistoryHold{in_.u64(), in_.varint(), in_.varint(), in_.varint()};
     case ChangeKind::kEraseHistory: return change::EraseHistory{in_.varint()};
     case ChangeKind::kRepackSlice:
       return change::RepackSlice{in_.varint(), token(), below(storage::kMaxPageNo), in_.varint(), in_.bytes()};

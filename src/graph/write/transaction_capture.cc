@@ -38,11 +38,16 @@ void GraphMutations::trim_history(bool purge) {
 }
 
 void GraphMutations::State::ask_history(const HistoryHold& hold) {
-  remember({.kind = UndoRecord::Kind::kHoldHistory, .id = hold.holder, .start = hold.after_tx, .end = hold.until_us});
+  remember({.kind = UndoRecord::Kind::kHoldHistory,
+            .token = static_cast<uint32_t>(hold.is_limited),
+            .id = hold.holder,
+            .start = hold.after_tx,
+            .end = hold.until_us});
   record(ChangeKind::kHoldHistory, [&](ByteWriter& w) {
     w.u64(hold.holder);
     w.varint(hold.after_tx);
     w.varint(hold.until_us);
+    w.varint(hold.is_limited);
   });
 }
 

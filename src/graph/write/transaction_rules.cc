@@ -179,7 +179,7 @@ Status GraphMutations::State::check_pending(RuleChecker::Scope scope) {
   if (counters.catalog_bytes != 0 &&
       writer.reader().page(kMetaTable, kCatalogPage).size() + counters.catalog_bytes > kMaxGrowingPageBytes)
     return page_limit_reached("names and schema");
-  GRAFT_TRY(check_triggers_miss_only_undos());
+  GRAFT_TRY(check_changes_beside_undos());
   if (checked_notes == pending.end()) return {};
   GRAFT_TRY(check_notes(checked_notes, scope));
   checked_notes = pending.end();

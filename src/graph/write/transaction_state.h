@@ -211,7 +211,7 @@ struct GraphMutations::State {  // many methods: each kind of change is checked,
   void change_stored_statement(const std::shared_ptr<const StoredStatement>& statement, bool drops);
   Status check_drop_bypasses_no_trigger() const;
   Status check_may_replace_definitions() const;
-  Status check_triggers_miss_only_undos() const;
+  Status check_changes_beside_undos();  // also sets UndoNote::is_alone
 
   // transaction_receipts.cc
   Status add_receipt(Receipt receipt);

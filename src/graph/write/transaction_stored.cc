@@ -181,18 +181,20 @@ void GraphTransaction::adopt_undos(std::span<const UndoNote> undos) {
   state_->undone_ranges.resize(undos.size(), {0, change_position()});
 }
 
-// An `after` trigger fires for a whole commit, or not at all.
-Status GraphMutations::State::check_triggers_miss_only_undos() const {
-  if (std::ranges::none_of(undos, &UndoNote::skips_triggers)) return {};
-  bool has_other_change = !std::ranges::all_of(undos, &UndoNote::skips_triggers);
+Status GraphMutations::State::check_changes_beside_undos() {
+  if (undos.empty()) return {};
+  bool is_alone = std::ranges::all_of(undos, &UndoNote::is_alone);
   UndoLog::Position at = 0;
   UndoRecord change;
-  for (size_t next = 0; !has_other_change;) {
+  for (size_t next = 0; is_alone; is_alone = !change.changed_entity()) {
     for (; next < undone_ranges.size() && undone_ranges[next].first <= at; ++next)
       at = std::max(at, undone_ranges[next].second);
-    if (!undo.next(&at, &change)) return {};
-    has_other_change = change.changed_entity().has_value();
+    if (!undo.next(&at, &change)) break;
   }
+  for (UndoNote& note : undos) note.is_alone = is_alone;
+  // An `after` trigger fires for a whole commit, or not at all.
+  const auto skipping = static_cast<size_t>(std::ranges::count(undos, true, &UndoNote::skips_triggers));
+  if (skipping == 0 || (is_alone && skipping == undos.size())) return {};
   return Error{ErrorCode::kTriggerFailed,
                "The transaction has an undo with {afterTriggers: 'skip'}, so the triggers would miss its other changes "
                "too. Make those changes in a transaction of their own."};

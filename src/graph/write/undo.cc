@@ -284,6 +284,7 @@ Result<UndoVerdict> UndoPlan::judge(bool may_split) {
     GRAFT_TRY_ASSIGN(const bool more, next(&cursor, &event));
     if (!more) break;
     bool is_reversed = has_work(event);
+    if (!is_reversed && !reversed_->leaves_nothing_of(event)) verdict.passes_over_creation = true;
     if (std::optional<UndoConflict> found = conflict(event)) {
       if (!verdict.conflict) verdict.conflict = std::move(found);
       is_reversed = may_split && verdict.remainders.emplace(event.entity, remainder_of(event)).first->second;

@@ -79,6 +79,7 @@ struct UndoVerdict {
   // The other fields are incomplete after a conflict, unless the commit may be split.
   EventCounts counts{};  // of the events that are reversed, wholly or in part
   Remainders remainders;
+  bool passes_over_creation = false;  // a created entity is deleted now, but another undo may bring it back
 };
 
 // Checks and applies the undo of one commit. The work is charged to the WorkMeter.

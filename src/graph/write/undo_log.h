@@ -37,7 +37,7 @@ struct UndoRecord {
     kCopiedGraph,   // `id` is the root of the copy
     kTrimHistory,   // token: a HistoryRequest. Takes effect at the commit
     kEraseHistory,  // id: the last txId to erase. Takes effect at the commit
-    kHoldHistory,   // id, start and end: the fields of a HistoryHold. Takes effect at the commit
+    kHoldHistory,   // id, start, end and token: the fields of a HistoryHold. Takes effect at the commit
     // The following kinds carry an object (UndoLog::object_of), indexed by `id`.
     kCatalog,  // the catalog before its first edit, for the history
     kCatalogEdit,

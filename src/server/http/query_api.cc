@@ -117,7 +117,8 @@ std::optional<std::vector<std::string>> path_segments(std::string_view path) {
 
 QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
                    cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-                   env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder)
+                   env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder,
+                   QueryApiServices::PublicPasswordCheck check_public_password)
     : services_{io,
                 worker,
                 clock,
@@ -126,7 +127,8 @@ QueryApi::QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Cloc
                 std::make_shared<HttpTransactions>(
                     io, clock, random, [forwarder] { return forwarder ? forwarder->members() : MemberIds(); }),
                 std::make_shared<RunningRequests>(),
-                absl::Base64Escape(address)},
+                absl::Base64Escape(address),
+                std::move(check_public_password)},
       check_origin_(std::move(check_origin)),
       forwarder_(std::move(forwarder)) {}
 

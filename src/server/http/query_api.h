@@ -28,7 +28,8 @@ class QueryApi {
   // address: of this member's HTTP port. The roles outlive the API. accept: see LocalBoltClient.
   QueryApi(env::TaskRunner& io, env::TaskRunner& worker, const env::Clock& clock, env::Random& random,
            cypher::MemoryPool* memory, const std::string& address, LocalBoltClient::Accept accept,
-           env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder = nullptr);
+           env::OriginCheck check_origin, std::shared_ptr<HttpForwarder> forwarder = nullptr,
+           QueryApiServices::PublicPasswordCheck check_public_password = nullptr);
 
   // Null: the request is not for this API. Io role.
   std::shared_ptr<HttpResponder> respond(const env::HttpReader& request, HttpReply& reply) const;

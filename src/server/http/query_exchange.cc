@@ -7,6 +7,7 @@
 
 #include "base/secret.h"
 #include "server/audit/iso_time.h"
+#include "server/auth/users.h"
 #include "server/bolt/driver_traits.h"
 #include "server/http/http_session.h"
 #include "server/http/transactional_response.h"
@@ -77,6 +78,11 @@ void QueryExchange::log_in() {
 
 void QueryExchange::take_transaction() {
   const QueryRoute& route = head_.route;
+  if (const Result<graph::Map> login = read_authorization(head_.authorization);
+      services_.check_public_password && login.ok() && text_in(*login, "credentials") == kDefaultPassword) {
+    if (const Status allowed = services_.check_public_password(reply_.peer(), head_.web); !allowed.ok())
+      return fail(allowed.error());
+  }
   auto taken = services_.transactions->take(route.transaction, login_, route.database);
   if (!taken.ok()) {
     const bool may_be_renewed = taken.error().code == ErrorCode::kTransactionNotFound && client_ == nullptr &&

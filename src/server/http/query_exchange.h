@@ -27,6 +27,9 @@ struct QueryApiServices {
   std::shared_ptr<HttpTransactions> transactions;
   std::shared_ptr<RunningRequests> requests;
   std::string affinity;  // identifies this member in the neo4j-cluster-affinity header
+  // For a request that continues a transaction, and so has no login of its own. Null: anybody may use that password.
+  using PublicPasswordCheck = std::function<Status(const std::string& peer, const env::WebHeaders& headers)>;
+  PublicPasswordCheck check_public_password;
 };
 
 // The operation selected by a request's path and method.

@@ -99,7 +99,7 @@ def peak_mb(member):
 def test_a_schema_adds_little_memory_to_any_member(tmp_path, seed, statements):
     with Cluster(tmp_path, memory_limit_mb=600) as cluster:
         leader = cluster.leader()
-        leader.write("CREATE ()")
+        leader.write("UNWIND range(0, 1000) AS i CREATE (:C0 {id: i})")  # so many that new rules are proven in slices
         cluster.wait_applied()
         before = {member: peak_mb(member) for member in cluster.alive()}
         for statement in statements(random.Random(seed)):

@@ -80,12 +80,16 @@ def test_the_caller_chooses_whether_a_trigger_fires(driver, form, seed, choice):
     db.run("UNWIND range(1, $n) AS i CREATE (:Order {id: i})", n=orders)
     mistake = in_one_batch(db, "MATCH (n:Order)", "DELETE n")
     await_triggers(db)
-    calls = dict(zip(["fire", "skip"], re.findall(r"^CALL .*", db.refusal(undo(form, mistake)), re.MULTILINE), strict=True))
+    calls = dict(
+        zip(["fire", "skip"], re.findall(r"^CALL .*", db.refusal(undo(form, mistake)), re.MULTILINE), strict=True)
+    )
     assert count(db, "Order") == 0
     db.run(calls[choice])
     await_triggers(db)
     assert (count(db, "Order"), count(db, "Bill")) == (orders, 2 * orders if choice == "fire" else orders)
-    skipped = db.value("CALL db.history() YIELD undoneTxId, triggersSkipped WHERE undoneTxId > 0 RETURN triggersSkipped")
+    skipped = db.value(
+        "CALL db.history() YIELD undoneTxId, triggersSkipped WHERE undoneTxId > 0 RETURN triggersSkipped"
+    )
     assert skipped == (choice == "skip")
 
 
@@ -165,3 +169,82 @@ def test_a_later_call_finishes_a_commit_that_was_split(driver, seed):
         db.run("CALL db.undo($tx)", tx=tx)
     assert db.undo(selection)["commitsUndone"] == 1 and db.content() == before
     assert db.undo(selection)["commitsUndone"] == 0
+
+
+@each_seed
+@pytest.mark.parametrize("choice", ["fire", "skip"])
+def test_a_count_is_right_after_the_undo_of_everything_since_a_commit(driver, seed, choice):
+    orders, db = random.Random(seed).randint(1, 20), Database(driver)
+    db.run("CREATE (:Count {n: 0})")
+    counting = "MATCH (c:Count) SET c.n = c.n + size($createdNodes) - size($deletedNodes)"
+    db.run("CALL apoc.trigger.add('count', $counting, {phase: 'after'})", counting=counting)
+    start = db.last_commit()
+    for _ in range(orders):
+        db.run("CREATE (:Order)")
+    wait_for(lambda: db.value("MATCH (c:Count) RETURN c.n") == orders, "the trigger has caught up")
+    [report] = db.run("CALL db.undo.commits({after: $start}, {afterTriggers: $choice})", start=start, choice=choice)
+    assert bool(report["triggerCommits"]) == (choice == "fire")
+    db.run("UNWIND range(1, 100) AS i CREATE (:Order)")
+    wait_for(lambda: db.value("MATCH (c:Count) RETURN c.n") == count(db, "Order") == 100, "the count is right")
+
+
+def test_an_undo_brings_back_nothing_that_the_job_had_created(driver):
+    db = Database(driver)
+    db.run("CREATE (:Item {price: 10})")
+    before, start = db.content(), db.last_commit()
+    db.run("MATCH (n:Item) SET n.price = 5 CREATE (:Scratch)", {"job": 1})
+    db.run("MATCH (n:Scratch) DELETE n", {"job": 1})
+    db.run(undo("commit", start + 1))
+    db.undo({"after": start, "metadata": {"job": 1}})
+    assert db.content() == before
+
+
+@pytest.mark.parametrize("beside", ["", "CREATE (:Note)"])
+def test_a_selection_may_include_a_commit_and_its_undo(driver, beside):
+    db = Database(driver)
+    db.run("CREATE (:Item {price: 10, stock: 1})")
+    before, start = db.content(), db.last_commit()
+    db.run("MATCH (n:Item) SET n.price = 5")
+    db.run("MATCH (n:Item) SET n.stock = 0")
+    db.run(f"{undo('commit', start + 1)} YIELD nodesReverted {beside} RETURN 1")
+    assert db.undo({"after": start})["commitsUndone"] == (3 if beside else 1)
+    assert db.content() == before
+
+
+def test_a_split_commit_is_pending_again_when_one_of_its_undos_is_undone(driver):
+    db = Database(driver)
+    db.run("CREATE (:Item {price: 10, stock: 1})")
+    before = db.content()
+    db.run("MATCH (n:Item) SET n.price = 5, n.stock = 0")
+    mistake = db.last_commit()
+    db.run("MATCH (n:Item) SET n.stock = 7")
+    db.undo({"txIds": [mistake]}, "split")
+    db.run(undo("commit", mistake + 1))
+    db.undo({"txIds": [mistake]})
+    db.run(undo("commit", mistake + 2))
+    assert db.value("MATCH (n:Item) RETURN n.price") == 5
+    db.undo({"txIds": [mistake]})
+    assert db.content() == before
+
+
+@pytest.mark.parametrize("ending", ["skipped for good", "finished by the same call", "finished by db.undo"])
+def test_an_undo_that_has_ended_lets_the_history_go(driver, ending):
+    db = Database(driver, options="OPTIONS {history: {size: '100KB'}}")
+    db.run("CREATE CONSTRAINT FOR (n:Item) REQUIRE n.code IS UNIQUE")
+    db.run("CREATE (:Item {code: 1}), (:Item {code: 2})")
+    first = db.last_commit() + 1
+    for code in 1, 2:
+        db.run("MATCH (n:Item {code: $code}) DELETE n", code=code)
+    db.run("CREATE (:Item {code: 1})")
+    selection = {"txIds": [first, first + 1]}
+    if ending == "skipped for good":
+        assert db.undo(selection, "skip")["skipped"] == [first]
+    else:
+        assert "same call again" in db.refusal("CALL db.undo.commits($selection)", selection=selection)
+        db.run(undo("selection", first + 2))
+        if ending == "finished by db.undo":
+            db.run(undo("commit", first))
+        db.undo(selection)
+    for _ in range(20):
+        db.run("MERGE (n:Noise) SET n.text = apoc.text.random(50000)")
+    assert db.value("CALL db.history.window()") > first

@@ -72,11 +72,11 @@ def test_a_follower_speaks_for_the_cluster(tmp_path, monkeypatch, is_used):
         cluster.__exit__()
 
 
-def post(server, auth, source="127.0.0.1", **headers):
+def post(server, auth, source="127.0.0.1", path="/db/neo4j/query/v2", **headers):
     connection = http.client.HTTPConnection(server.host, server.config["port"], source_address=(source, 0))
     headers = {name.replace("_", "-"): value for name, value in headers.items()}
     headers["Authorization"] = "Basic " + base64.b64encode(":".join(auth).encode()).decode()
-    connection.request("POST", "/db/neo4j/query/v2", json.dumps({"statement": "RETURN 1"}), headers)
+    connection.request("POST", path, json.dumps({"statement": "RETURN 1"}), headers)
     answer = connection.getresponse()
     text = answer.read().decode()
     connection.close()
@@ -106,6 +106,10 @@ def test_pages_and_proxies(standalone):
     ):
         assert post(standalone, AUTH, **{header: value})[0] == 401, header
     assert post(standalone, AUTH, Forwarded="for=10.0.0.1;proto=http", X_Real_IP="10.0.0.1")[0] == 202
+    begun = json.loads(post(standalone, AUTH, path="/db/neo4j/query/v2/tx")[1])["transaction"]["id"]
+    commit = f"/db/neo4j/query/v2/tx/{begun}/commit"
+    assert post(standalone, AUTH, path=commit, X_Forwarded_For="203.0.113.9")[0] == 401
+    assert post(standalone, AUTH, path=commit)[0] == 202
 
     standalone.write(f"ALTER CURRENT USER SET PASSWORD FROM '{AUTH[1]}' TO '{CHOSEN[1]}'")
     with concurrent.futures.ThreadPoolExecutor(12) as pool:

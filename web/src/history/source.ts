@@ -3,7 +3,7 @@ import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import { toText, type Node } from '../bolt/values';
 import type { Condition } from './selection';
-import { previewStatement, standingUndos, statementTarget, type OnConflict, type Target } from './undos';
+import { previewStatement, standingUndos, statementTarget, type AfterTriggers, type OnConflict, type Target } from './undos';
 
 export interface Commit {
   txId: number;
@@ -192,12 +192,12 @@ const countChanges = async (database: string, source: string, parameters: Parame
 };
 
 // Counting is faster without the states.
-const previewSource = (target: Target, onConflict: OnConflict, states: string) =>
-  `${previewStatement(target, onConflict)} YIELD action, entity, elementId, ${states} conflict, conflictTxId` +
+const previewSource = (target: Target, onConflict: OnConflict, states: string, afterTriggers?: AfterTriggers) =>
+  `${previewStatement(target, onConflict, afterTriggers)} YIELD action, entity, elementId, ${states} conflict, conflictTxId` +
   (target.selection ? ', txId, outcome' : ' WITH *, null AS txId, null AS outcome');
 
-export const readChanges = (database: string, target: Target, onConflict: OnConflict = 'fail'): Promise<Change[]> =>
-  listChanges(database, previewSource(target, onConflict, 'now, then,'));
+export const readChanges = (database: string, target: Target, onConflict: OnConflict = 'fail', afterTriggers?: AfterTriggers): Promise<Change[]> =>
+  listChanges(database, previewSource(target, onConflict, 'now, then,', afterTriggers));
 
 // The node itself, or the ends of the relationship.
 export const nodesOf = ({ entity, elementId, now, then }: Change): string[] => {
@@ -231,10 +231,10 @@ const withNodes = async (changes: Change[], count: () => Promise<Total[]>, state
   return { changes, totals, nodes };
 };
 
-export const readPreview = async (database: string, target: Target, onConflict: OnConflict): Promise<Preview> =>
+export const readPreview = async (database: string, target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers): Promise<Preview> =>
   withNodes(
-    await readChanges(database, target, onConflict),
-    () => countChanges(database, previewSource(target, onConflict, '')),
+    await readChanges(database, target, onConflict, afterTriggers),
+    () => countChanges(database, previewSource(target, onConflict, '', afterTriggers)),
     [database, `${database}@${target.txId - 1}`],
   );
 

@@ -130,14 +130,14 @@ const Undo = (props: Props) => {
   // Only the server knows whether a trigger can write, and it refuses an undo that makes no choice then.
   const [hasTriggers, setHasTriggers] = useState(false);
   const [afterTriggers, setAfterTriggers] = useState<AfterTriggers>();
+  const statement = undoStatement(target, onConflict, afterTriggers);
   const { value, failure } = useLoaded(
-    async () => ({ preview: await readPreview(database, target, onConflict), previewed: onConflict }),
-    [onConflict],
+    async () => ({ preview: await readPreview(database, target, onConflict, afterTriggers), previewed: statement }),
+    [statement],
   );
-  const preview = value?.previewed === onConflict ? value.preview : undefined;
+  const preview = value?.previewed === statement ? value.preview : undefined;
   const blocked = onConflict === 'fail' && preview?.totals.some(({ isConflict }) => isConflict);
   const hasWork = preview?.totals.some(({ isConflict, action }) => !isConflict && action !== 'keep');
-  const statement = undoStatement(target, onConflict, afterTriggers);
   const run = async () => {
     const refresh = async () => {
       await (isPast(chosen.value) ? toPresent() : refreshDatabase());

@@ -26,7 +26,7 @@ const callOf = ({ txId, selection }: Target, suffix: string, onConflict: OnConfl
 };
 export const undoStatement = (target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers) =>
   callOf(target, '', onConflict, afterTriggers);
-export const previewStatement = (target: Target, onConflict: OnConflict) => callOf(target, '.preview', onConflict);
+export const previewStatement = (target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers) => callOf(target, '.preview', onConflict, afterTriggers);
 
 // Maps each undone commit to the commit that undid it. An undo that was itself undone does not count.
 export const standingUndos = (newestFirst: { txId: number; undoneTxId: number }[]): Map<number, number> => {

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "cypher/executor/commands/show_rows.h"
 #include "cypher/procedures/database_options.h"
 #include "cypher/procedures/registry.h"
@@ -214,15 +216,17 @@ std::vector<Map> show_indexes(QueryContext& context) {
 std::vector<Map> show_constraints(QueryContext& context) {
   const graph::Catalog& catalog = context.view().catalog();
   std::vector<Map> rows;
-  for (const ConstraintDefinition& c : graph::proven_constraints(catalog)) {
-    Value index_name;
-    for (const IndexDefinition& index : catalog.indexes()) {
-      if (index.id == c.backing_index) index_name = row_text(index.name);
-    }
+  absl::flat_hash_map<uint32_t, Value> index_names;
+  for (const IndexDefinition& index : catalog.indexes()) index_names[index.id] = row_text(index.name);
+  int64_t number = catalog.constraints().empty() ? 0 : constraint_number(catalog, *catalog.constraints().begin()) - 1;
+  for (const ConstraintDefinition& c : catalog.constraints()) {
+    ++number;
+    if (!graph::is_proven(catalog, c)) continue;
+    const Value index_name = index_names[c.backing_index];
     const auto tokens = c.kind == ConstraintKind::kAcyclic ? c.shape.tokens : std::vector{c.label_or_type};
     const bool declares_property = c.kind == ConstraintKind::kExists || c.kind == ConstraintKind::kPropertyType;
     rows.push_back({
-        {"id", Value::integer(constraint_number(catalog, c))},
+        {"id", Value::integer(number)},
         {"name", row_text(c.name)},
         {"type", row_text(shown_type(c, context.options().language))},
         {"entityType", row_text(entity_name(c.entity))},

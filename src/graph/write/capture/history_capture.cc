@@ -40,7 +40,7 @@ CommitEffects effects_of(const UndoLog& undo, const GraphWriter& writer,
       effects.purges = effects.purges || request == HistoryRequest::kPurge;
       effects.is_undo = effects.is_undo || request == HistoryRequest::kProtect;
     }
-    if (r.kind == Kind::kHoldHistory) effects.hold = {r.id, r.start, r.end};
+    if (r.kind == Kind::kHoldHistory) effects.hold = {r.id, r.start, r.end, r.token};
     if (r.kind == Kind::kEraseHistory) effects.erases_through = r.id;
     if (r.kind == Kind::kCatalog) before = undo.object_of<CatalogData>(r);
   }

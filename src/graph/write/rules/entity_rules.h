@@ -88,8 +88,8 @@ inline bool is_declared(const CatalogData& catalog, const ConstraintDefinition& 
 
 // Whether a kClosed rule allows further properties to a node that also has this label.
 inline bool shares_keys(const CatalogData& catalog, const ConstraintDefinition& rule, LabelId label) {
-  return std::ranges::binary_search(catalog.lookup().shared_keys(rule), label, {},
-                                    &std::pair<LabelId, PropertyKeyId>::first);
+  return label != rule.label_or_type && std::ranges::binary_search(catalog.lookup().shared_keys(rule), label, {},
+                                                                   &std::pair<LabelId, PropertyKeyId>::first);
 }
 
 }  // namespace graft::graph

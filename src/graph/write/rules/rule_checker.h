@@ -101,7 +101,7 @@ class RuleChecker {
   // rule_proof.cc
   Status check_schema_on(const LabelSchema& schema, uint64_t id);
   Status begin_proof(const std::string& name);
-  Status continue_scan(const Rule& rule, uint32_t token, uint64_t max_entities);
+  Status continue_scan(const Rule& rule, uint32_t token, uint64_t* budget);  // deducts the entities that it checks
 
   GraphWriter& writer_;
   const std::shared_ptr<ReadSet>& reads_;

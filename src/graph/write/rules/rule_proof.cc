@@ -30,14 +30,15 @@ Result<uint64_t> RuleChecker::prove(const SchemaTask& task, uint64_t from, uint6
     return from;
   }
   if (from == 0) GRAFT_TRY(begin_proof(task.constraint));
-  while (!proof_.scans.empty()) {
+  for (uint64_t budget = max_entities; !proof_.scans.empty();) {
+    if (budget == 0) return from + 1;
     const auto [name, token] = proof_.scans.back();
     const Rule* rule = catalog().constraint(name);
     if (rule == nullptr) return no_constraint_called(name);
-    const Status status = continue_scan(*rule, token, max_entities);
+    const Status status = continue_scan(*rule, token, &budget);
     if (is_refusal(status)) return creation_failed(catalog(), *rule, status.error().message);
     GRAFT_TRY(status);
-    if (max_entities != kNoId && !proof_.scans.empty()) return from + 1;
+    if (max_entities == kNoId) budget = kNoId;
   }
   return kNoId;
 }
@@ -58,7 +59,8 @@ Status RuleChecker::begin_proof(const std::string& name) {
 }
 
 // Each relationship's start node starts a search for cycles, which may take many calls to finish.
-Status RuleChecker::continue_scan(const Rule& rule, uint32_t token, uint64_t max_entities) {
+Status RuleChecker::continue_scan(const Rule& rule, uint32_t token, uint64_t* budget) {
+  uint64_t max_entities = (*budget)--;
   if (rule.kind == ConstraintKind::kAcyclic && proof_.search == nullptr)
     proof_.search = std::make_unique<CycleSearch>(graph(), nullptr, rule.shape.tokens, Direction::kOutgoing);
   CycleSearch* const search = proof_.search.get();
@@ -67,6 +69,8 @@ Status RuleChecker::continue_scan(const Rule& rule, uint32_t token, uint64_t max
   if (rule.kind == ConstraintKind::kCondition) max_entities = std::min(max_entities, kMostConditionsInSlice);
   if (search == nullptr || search->is_over()) {
     GRAFT_TRY(walk_entities(graph(), rule.entity, token, max_entities, &proof_.next, [&](uint64_t id) -> Status {
+      const bool is_dear = rule.kind == ConstraintKind::kCondition || search != nullptr;
+      *budget -= is_dear ? *budget : std::min<uint64_t>(*budget, 1);
       if (!std::ranges::contains(writer_.labels_or_type(rule.entity, id), token)) return {};
       if (search == nullptr) return check_rule(rule, id);
       search->add_start(writer_.relationship(id).start);
@@ -76,6 +80,7 @@ Status RuleChecker::continue_scan(const Rule& rule, uint32_t token, uint64_t max
   if (search != nullptr) {
     for (uint64_t steps = 0; steps < max_entities && !search->is_over(); ++steps) search->step();
     if (!search->cycle().empty()) return cycle_error(rule, search->cycle());
+    *budget = 0;
     if (!search->is_over()) return {};
   }
   if (proof_.next != kNoId) return {};
