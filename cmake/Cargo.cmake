@@ -25,7 +25,8 @@ function(graft_crate package folder output)
   add_custom_command(
     OUTPUT ${output}
     COMMAND ${CMAKE_COMMAND} ${settings} -DOUTPUT=${output} ${script}
-    DEPENDS ${inputs} ${source}/Cargo.toml ${source}/Cargo.lock
+    DEPENDS ${inputs}
+    DEPFILE ${output}.d
     COMMENT "Building ${folder} (Rust)"
     VERBATIM)
   set(${package}_TEST_COMMAND ${CMAKE_COMMAND} ${settings} ${script} PARENT_SCOPE)

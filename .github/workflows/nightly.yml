@@ -19,5 +19,17 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: examples/go/go.mod
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git make python3
-      - run: make deep
+      - name: Install Java and Maven, which are too old in Debian
+        run: |
+          scripts/conda-install /opt/java openjdk=25 maven
+          ln -s /opt/java/bin/java /opt/java/bin/mvn /usr/local/bin
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: git clone --depth 1 https://github.com/opencypher/openCypher /tmp/openCypher
+      - run: GRAFT_TCK=/tmp/openCypher/tck make deep

@@ -27,6 +27,7 @@ class ColdClusterTest : public ReplicaTest {
     ASSERT_TRUE(eventually([&] { return leader().replica().status().format == kNewestFormat; }));
     for (const auto& n : nodes_)
       if (n.get() != &leader()) followers.push_back(n.get());
+    for (TestNode* follower : followers) ASSERT_TRUE(eventually([&] { return follower->read(true).ok(); }));
   }
 
   static std::shared_ptr<ClientWrite> repeated(uint64_t times, const Change& change) {

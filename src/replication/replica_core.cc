@@ -251,7 +251,7 @@ void ReplicaCore::on_started(const std::vector<Member>& members) {
   starts_->use_file();
   peers_->set_cluster_id(files_->identity().cluster_id);
   if (Status running = start_member(); !running.ok()) return fail(std::move(running).error());
-  if (members.empty()) running_->begin_first_election();
+  if (members.empty() && options_.leader_priority != 0) running_->begin_first_election();
 }
 
 void ReplicaCore::on_healed() {

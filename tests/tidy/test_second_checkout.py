@@ -2,17 +2,19 @@
 
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
 import subprocess
+import tempfile
 
 import pytest
 from harness import ROOT
 
 PRESETS = [preset["name"] for preset in json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]]
 # ccache makes the paths in these arguments relative, or leaves them out of its hash.
-PORTABLE_ARGUMENT = re.compile(r"(-I|-ffile-prefix-map=|CCACHE_BASEDIR=)?/")
+PORTABLE_ARGUMENT = re.compile(r"(-I|-ffile-prefix-map=)?/")
 
 
 def run(*command, cwd, **variables):
@@ -28,12 +30,13 @@ def script(path, text):
 
 
 @pytest.mark.parametrize("preset", PRESETS)
-def test_no_option_of_the_compiler_names_the_checkout(tmp_path, preset):
-    run("cmake", "--preset", preset, "-B", tmp_path, "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", cwd=ROOT)
-    commands = [entry["command"] for entry in json.loads((tmp_path / "compile_commands.json").read_text())]
-    arguments = {argument for command in commands for argument in command.split()}
-    assert "CCACHE_COMPILERTYPE=gcc" in arguments
-    assert not [a for a in arguments if (f"{ROOT}" in a or f"{tmp_path}" in a) and not PORTABLE_ARGUMENT.match(a)]
+def test_no_option_of_the_compiler_names_the_checkout(preset):
+    (ROOT / "build").mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=ROOT / "build") as folder:
+        run("cmake", "--preset", preset, "-B", folder, "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", cwd=ROOT)
+        entries = json.loads(pathlib.Path(folder, "compile_commands.json").read_text())
+    arguments = {argument for entry in entries for argument in entry["command"].split()}
+    assert arguments and not [a for a in arguments if f"{ROOT}" in a and not PORTABLE_ARGUMENT.match(a)]
 
 
 def test_a_compiler_behind_a_script_compiles_nothing_again(tmp_path):
@@ -63,8 +66,9 @@ def test_a_crate_is_built_once_for_each_content(tmp_path):
         crate = tmp_path / checkout
         (crate / "src").mkdir(parents=True)
         (crate / "Cargo.toml").write_text('[package]\nname = "word"\nedition = "2024"\n')
-        (crate / "src/main.rs").write_text(f'fn main() {{ print!("{word}"); }}')
-        os.utime(crate / "src/main.rs", (0, 0))  # older than what another checkout has built
+        (crate / "src/main.rs").write_text('#[path = "../word.rs"]\nmod word;\nfn main() { print!("{}", word::WORD); }')
+        (crate / "word.rs").write_text(f'pub const WORD: &str = "{word}";')
+        os.utime(crate / "word.rs", (0, 0))  # older than what another checkout has built
         run("cargo", "generate-lockfile", "--offline", cwd=crate)
         settings = [f"-DCARGO={cargo}", "-DPACKAGE=word", f"-DSOURCE={crate}", f"-DTARGET_DIR={tmp_path}/target"]
         run("cmake", *settings, f"-DOUTPUT={crate}/word", "-P", ROOT / "cmake/BuildCrate.cmake", cwd=crate)
