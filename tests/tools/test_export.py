@@ -131,6 +131,6 @@ def test_users_export_what_they_may_see(original, tmp_path):
         "GRANT MATCH {*} ON GRAPH * ELEMENTS city, road TO cities",
     ]:
         original.write(statement)
-    assert "no schema" in export(original, tmp_path, "--user guest", password="a long password")
+    export(original, tmp_path, "--user guest --data-only", password="a long password")
     assert "catalog" not in (tmp_path / "out/export.json").read_text()
     assert "2 nodes and 1 relationship " in load(tmp_path, "--from out --to data")

@@ -51,7 +51,7 @@ def test_the_default_is_the_home_database(server, tmp_path):
     (tmp_path / "p.csv").write_text(FILES["p.csv"])
     as_ann = f"{uri(server)} --user ann"
     run("lgraph_import", tmp_path, f"--online {as_ann} --nodes person=p.csv", password="a_long_secret")
-    assert "2 nodes" in run("lgraph_export", tmp_path, f"{as_ann} --to out", password="a_long_secret")
+    assert "2 nodes" in run("lgraph_export", tmp_path, f"{as_ann} --to out --data-only", password="a_long_secret")
     assert rows(server, f"USE tenant {COUNT}") == [(2,)]
 
 

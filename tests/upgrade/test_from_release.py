@@ -5,8 +5,6 @@ import re
 import shutil
 import subprocess
 
-import neo4j
-import pytest
 from application import Application
 from harness import AUTH, BUILD, TEST_KEYS, Cluster, Server, wait_for
 from test_rollbacks import add_standby, data_of, restore, write

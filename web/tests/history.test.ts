@@ -99,6 +99,28 @@ describe.skipIf(!ready)('the History page', () => {
     expect(await faults(at.page)).toEqual([]);
   });
 
+  it('asks whether the triggers fire for an undo', async () => {
+    await at.ask(
+      `CALL apoc.trigger.add('bill', 'UNWIND $createdNodes AS n WITH n WHERE n:Payment CREATE (:Bill)', {phase: 'after'})`,
+    );
+    await at.ask('MATCH (p:Payment) DELETE p');
+    const [[mistake]] = await at.ask('CALL db.history.window() YIELD lastTxId');
+    const name = `Undo commit ${mistake as number}`;
+    await at.page.getByRole('button', { name: /Show \d+ newer commits?/ }).click();
+    await at.page.getByRole('button', { name: `${name}…` }).click();
+    await at.page.getByText('Brings back 1 node').waitFor();
+    const act = at.page.getByRole('dialog').getByRole('button', { name });
+    await act.click();
+    await at.page.getByText('Choose whether the triggers fire').waitFor();
+    expect(await act.isDisabled()).toBe(true);
+    await at.page.getByLabel('Skip them').check();
+    expect(await faults(at.page)).toEqual([]);
+    await act.click();
+    await at.page.getByRole('dialog').waitFor({ state: 'hidden' });
+    expect(await at.ask('CALL db.history() YIELD undoneTxId, triggersSkipped RETURN * LIMIT 1')).toEqual([[true, mistake]]);
+    await at.ask("CALL apoc.trigger.remove('bill')");
+  });
+
   it('shows what a tagged job has changed, and undoes all of it but a conflict', async () => {
     const button = (name: string) => at.page.getByRole('button', { name, exact: true });
     await at.ask("ALTER DATABASE default SET OPTION nestedProperties 'ON'");
@@ -136,28 +158,5 @@ describe.skipIf(!ready)('the History page', () => {
     await expect
       .poll(() => at.page.locator('.revisions li > div').allInnerTexts(), patient)
       .toEqual(['doc.hours.open: 0 → 8', 'doc.hours.open: 8 → 0', expect.stringContaining('shop 1')]);
-  });
-
-  it('asks whether the triggers fire for an undo', async () => {
-    await at.ask('CREATE (:Order)');
-    await at.ask(
-      `CALL apoc.trigger.add('bill', 'UNWIND $createdNodes AS n WITH n WHERE n:Order CREATE (:Bill)', {phase: 'after'})`,
-    );
-    await at.ask('MATCH (o:Order) DELETE o');
-    const [[mistake]] = await at.ask('CALL db.history.window() YIELD lastTxId');
-    const name = `Undo commit ${mistake as number}`;
-    await go('History');
-    await at.page.reload();
-    await at.page.getByRole('button', { name: `${name}…` }).click();
-    await at.page.getByText('Brings back 1 node').waitFor();
-    const act = at.page.getByRole('dialog').getByRole('button', { name });
-    await act.click();
-    await at.page.getByText('Choose whether the triggers fire').waitFor();
-    expect(await act.isDisabled()).toBe(true);
-    await at.page.getByLabel('Skip them').check();
-    expect(await faults(at.page)).toEqual([]);
-    await act.click();
-    await at.page.getByRole('dialog').waitFor({ state: 'hidden' });
-    expect(await at.ask('CALL db.history() YIELD undoneTxId, triggersSkipped RETURN * LIMIT 1')).toEqual([[true, mistake]]);
   });
 });

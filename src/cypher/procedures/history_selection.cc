@@ -180,6 +180,19 @@ void leave_out(bool (*is_meant)(const graph::CommitAuthor&), CommitSelection::Ma
   };
 }
 
+// If such commits were reversed while the triggers fire, a count would be corrected twice. If they stayed, what a
+// trigger has deleted would not come back.
+void refuse_commits_of_firing_triggers(const graph::SelectedCommits& selected) {
+  if (selected.trigger_commits.empty()) return;
+  throw_error(
+      ErrorCode::kProcedureCallFailed,
+      fmt::format("Nothing was undone. The selection includes commits of `after` triggers, such as commit {}, so "
+                  "triggers that fire would correct their data twice. With {{afterTriggers: 'skip'}}, the undo "
+                  "reverses their work itself. To let them fire, select only the clients' commits, by `user`, "
+                  "`metadata` or `txIds`.",
+                  selected.trigger_commits.front()));
+}
+
 void refuse_empty_selection(const ProcedureCall& call, UndoForm form, const graph::SelectedCommits& selected,
                             const std::string& database) {
   if (selected.count != 0) return;
@@ -218,7 +231,6 @@ UndoRequest undo_request(const ProcedureCall& call, UndoForm form) {
   // What the undo of an expiry brings back would expire again at once.
   if (graph::expiry_runs(view.unrecorded()))
     leave_out(graph::is_expiry_author, CommitSelection::Match::kExpiry, &selection);
-  // Triggers that fire correct their own data. To reverse their commits too would correct a count twice.
   if (request.after_triggers == AfterTriggers::kFire && !selection.tx_ids && !after_triggers_of(view).empty())
     leave_out(graph::is_trigger_author, CommitSelection::Match::kTrigger, &selection);
 
@@ -234,6 +246,7 @@ UndoRequest undo_request(const ProcedureCall& call, UndoForm form) {
     }
   }
   request.selected = unwrap(graph::select_commits(view.reader(), window, selection));
+  refuse_commits_of_firing_triggers(request.selected);
   refuse_empty_selection(call, form, request.selected, database.name);
   fixed_ms += database.options.expiry.idempotency_window_ms.value_or(graph::ExpiryOptions::kUsualWindowMs);
   request.hold = {hash.low | 1, request.selected.start, 1000 * fixed_ms};

@@ -62,7 +62,7 @@ bool skips_triggers(const ProcedureCall& call, UndoForm form, AfterTriggers choi
     options.emplace_back("afterTriggers", Value::string(chosen));
     return fmt::format("CALL {}({}, {})", undo_procedure_name(form),
                        graph::cypher_literal(call.arguments[0], graph::Quotes::kSingle),
-                       graph::cypher_literal(Value::map(std::move(options)), graph::Quotes::kSingle));
+                       graph::to_text(Value::map(std::move(options))));
   };
   throw_error(ErrorCode::kProcedureCallFailed,
               fmt::format("The undo was refused, because an `after` trigger could write for it. If the triggers keep "
@@ -308,8 +308,7 @@ std::unique_ptr<ProcedureRows> undo_in_batches(const ProcedureCall& call, UndoFo
   };
   for (graph::List* list : {&report.skipped, &report.split, &report.conflicts})
     row.push_back(Value::list(std::move(*list)));
-  row.insert(row.end(), {list_of(selected.schema_changes), history_number(selected.newer), list_of(selected.expiries),
-                         list_of(selected.trigger_commits)});
+  row.insert(row.end(), {list_of(selected.schema_changes), history_number(selected.newer), list_of(selected.expiries)});
   return make_rows({std::move(row)});
 }
 
@@ -344,8 +343,7 @@ void add_undo_procedures(ProcedureRegistry& registry) {
                                  {"conflicts", "LIST<STRING>"},
                                  {"schemaChanges", "LIST<INTEGER>"},
                                  {"newerCommits", "INTEGER"},
-                                 {"expiries", "LIST<INTEGER>"},
-                                 {"triggerCommits", "LIST<INTEGER>"}});
+                                 {"expiries", "LIST<INTEGER>"}});
   registry.add({.name = "db.undo.commits",
                 .inputs = undo_inputs(UndoForm::kSelection),
                 .outputs = std::move(outputs),

@@ -65,7 +65,8 @@ struct Members {
     commit([&](GraphTransaction& t) { t.set_node_property(id, t.property_key(key), Value::integer(value)).value(); });
   }
   // Returns the error message, or "" if the undo succeeds.
-  std::string undo(TxId tx) {
+  // is_marked: as from format 10 on, when an undo also protects the history.
+  std::string undo(TxId tx, bool is_marked = true) {
     std::string refusal;
     commit([&](GraphTransaction& t) {
       const Result<SelectedCommits> selected = select_commits(t.view().reader(), readable_history(t.view(), now_us),
@@ -75,8 +76,13 @@ struct Members {
       SelectionUndo undo(t.view(), *selected, SelectionUndo::Purpose::kPreview, OnConflict::kFail, 1 << 20);
       undo.next_commit();
       const UndoStep step = *undo.plan(t.view()).value();
-      if (step.verdict.conflict) refusal = step.verdict.conflict->message;
-      else step.plan.apply(step.verdict, t, 0).value();
+      if (step.verdict.conflict) {
+        refusal = step.verdict.conflict->message;
+        return;
+      }
+      const size_t position = t.change_position();
+      step.plan.apply(step.verdict, t, 0).value();
+      if (is_marked) t.mark_as_undo(position, {tx});
     });
     return refusal;
   }
@@ -415,7 +421,7 @@ TEST(History, AHugeDeletionOutlivesTheNextCommitsFromFormat4On) {
       EXPECT_NE(m.undo(deletion).find("has left"), std::string::npos);
       continue;
     }
-    EXPECT_EQ(m.undo(deletion), "");
+    EXPECT_EQ(m.undo(deletion, false), "");
     EXPECT_EQ(m.leader.view().node_property(large, 0).as_string().size(), 50'000u);
     // The oversized record is dropped when later commits fill the history by themselves, or after ten minutes.
     for (int i = 0; i < 200; ++i) m.create();

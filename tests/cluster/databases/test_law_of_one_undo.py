@@ -182,8 +182,11 @@ def test_a_count_is_right_after_the_undo_of_everything_since_a_commit(driver, se
     for _ in range(orders):
         db.run("CREATE (:Order)")
     wait_for(lambda: db.value("MATCH (c:Count) RETURN c.n") == orders, "the trigger has caught up")
-    [report] = db.run("CALL db.undo.commits({after: $start}, {afterTriggers: $choice})", start=start, choice=choice)
-    assert bool(report["triggerCommits"]) == (choice == "fire")
+    call, selection = "CALL db.undo.commits($selection, {afterTriggers: $choice})", {"after": start}
+    if choice == "fire":
+        assert "twice" in db.refusal(call, selection=selection, choice=choice)
+        selection["user"] = AUTH[0]
+    db.run(call, selection=selection, choice=choice)
     db.run("UNWIND range(1, 100) AS i CREATE (:Order)")
     wait_for(lambda: db.value("MATCH (c:Count) RETURN c.n") == count(db, "Order") == 100, "the count is right")
 

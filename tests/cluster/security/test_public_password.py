@@ -156,17 +156,21 @@ def test_the_public_password_works_only_from_private_networks(tmp_path):
 
 PROXIES = {
     "haproxy": (
-        "defaults\n mode http\n option forwardfor\n timeout connect 5s\n timeout client 30s\n timeout server 30s\n"
-        "listen http\n bind :80\n server graft 10.1.0.1:7070\n"
-        "listen bolt\n bind :81\n server graft 10.1.0.1:7687\n",
+        (
+            "defaults\n mode http\n option forwardfor\n timeout connect 5s\n timeout client 30s\n timeout server 30s\n"
+            "listen http\n bind :80\n server graft 10.1.0.1:7070\n"
+            "listen bolt\n bind :81\n server graft 10.1.0.1:7687\n"
+        ),
         ["-db", "-f"],
     ),
     "nginx": (
-        "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off;"
-        " proxy_http_version 1.1; proxy_set_header X-Real-IP $remote_addr; proxy_set_header Upgrade $http_upgrade;"
-        " proxy_set_header Connection upgrade;"
-        " server { listen 80; location / { proxy_pass http://10.1.0.1:7070; } }"
-        " server { listen 81; location / { proxy_pass http://10.1.0.1:7687; } } }",
+        (
+            "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off;"
+            " proxy_http_version 1.1; proxy_set_header X-Real-IP $remote_addr; proxy_set_header Upgrade $http_upgrade;"
+            " proxy_set_header Connection upgrade;"
+            " server { listen 80; location / { proxy_pass http://10.1.0.1:7070; } }"
+            " server { listen 81; location / { proxy_pass http://10.1.0.1:7687; } } }"
+        ),
         ["-p", ".", "-e", "stderr", "-c"],
     ),
 }

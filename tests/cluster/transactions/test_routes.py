@@ -51,7 +51,7 @@ ROUTES = {
     "behind batches": Route(statement(f"{ROWS} CALL (i) {{ RETURN 1 AS one }} IN TRANSACTIONS {ADD}")),
     "parts": Route(statement(GROW, 220), "parts"),
     "shadow": Route(statement(GROW, 700), "shadow"),
-    "undo": Route(lambda db, earlier: db.plain(f"CALL db.undo({earlier.tx + 1})")),
+    "undo": Route(lambda db, earlier: db.plain(f"CALL db.undo({earlier.tx + 1}, {{afterTriggers: 'fire'}})")),
     "snapshot": Route(lambda db, _: db.plain("CALL db.snapshot.restore('full')"), replaces=True),
     "copy": Route(lambda db, _: db.admin("CREATE OR REPLACE DATABASE DB AS COPY OF DB AT 'full'"), None, True, True),
     "copy of the past": Route(
