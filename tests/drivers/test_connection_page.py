@@ -28,6 +28,7 @@ def last_member(tmp_path_factory):
         yield cluster.servers[3]
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(600)  # a fresh machine downloads the drivers first
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_the_program(language, last_member, tmp_path):

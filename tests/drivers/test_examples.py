@@ -35,6 +35,7 @@ def run_in_example(language, commands, uri, tmp_path, added=()):
     return re.sub(r"\x1b\[\d*m", "", done.stdout).splitlines()  # Maven colours its output
 
 
+@pytest.mark.heavy
 def test_a_busy_event_loop_does_not_make_javascript_write_twice(standalone, tmp_path):
     commands = [["npm", "install", "--silent", "--no-audit", "--no-fund"], ["node", "busy-event-loop.mjs"]]
     lines = run_in_example("javascript", commands, standalone.bolt_uri, tmp_path, [("busy-event-loop.mjs", ".")])

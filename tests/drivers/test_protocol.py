@@ -78,6 +78,7 @@ def test_bolt_5_5_is_never_chosen(standalone):
             assert list(client.recv(4)) == answer
 
 
+@pytest.mark.heavy
 def test_keep_alives_begin_with_bolt_4_1(standalone):
     endless = "UNWIND range(1, 1000000) AS a UNWIND range(1, 1000000) AS b WITH a + b AS c WHERE c < 0 RETURN c"
     with Bolt(standalone.address, (4, 0), AUTH) as old, Bolt(standalone.address, (4, 1), AUTH) as new:

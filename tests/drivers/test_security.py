@@ -118,6 +118,7 @@ def dumped_memory(pid):
                     pass  # a device, or gone
 
 
+@pytest.mark.heavy
 def test_private_keys_stay_out_of_core_files(tmp_path, certificate):
     shown = subprocess.run(
         ["openssl", "rsa", "-in", certificate["server_key"], "-noout", "-text"],

@@ -272,6 +272,7 @@ def test_many_nodes_are_combined(server):
     assert rows == [[30000]]
 
 
+@pytest.mark.heavy
 def test_operators_and_clauses_end(server):
     with others_are_answered(server), Bolt(server.address, (5, 8), AUTH) as bolt:
         bolt.socket.settimeout(SECONDS)

@@ -35,6 +35,7 @@ def flipped(data):
     return data[:middle] + bytes([data[middle] ^ 1]) + data[middle + 1 :]
 
 
+@pytest.mark.heavy
 def test_later_backups_store_what_changed_and_outlive_the_first(source, repository):
     states = []
     for statement in [

@@ -38,6 +38,7 @@ def write_until(stop, cluster, history):
             history.append((index, graph_sums(json.loads(status))))
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(600 + 10 * INTERVAL)
 def test_ten_backups_under_load_are_the_moments_they_name(three, tmp_path):
     repository, history, stop, acknowledged = tmp_path / "repository", [], threading.Event(), []

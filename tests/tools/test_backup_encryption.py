@@ -316,6 +316,7 @@ def test_the_schedule_reads_a_named_pipe_once(empty, key, tmp_path):
         wait_for(lambda: len(listed(empty, key)) > 1, "two backups", interval=0.3)
 
 
+@pytest.mark.heavy
 def test_keys_are_added_and_removed(repository, key, other_key):
     (first,) = os.listdir(repository / "keys")
     assert "--key-file" in refusal("key", "add", repository, "--new-key-file", other_key)

@@ -57,6 +57,7 @@ def bucket(monkeypatch):
     moto.stop()
 
 
+@pytest.mark.heavy
 def test_server_and_program_share_a_repository(bucket, tmp_path):
     repository = bucket + "/some/prefix/"
     with Server.standalone(tmp_path, backup_to=repository, backup_keep=0) as server:

@@ -81,6 +81,7 @@ def test_the_users_additions_move_with_their_rows(follower, check):
     assert follower.values("MATCH ()-[r:own]->() RETURN r") == []
 
 
+@pytest.mark.heavy
 def test_changes_of_the_schema(follower, check):
     follower.start().catch_up()
     follower.query("MATCH (p {mail: 'a'}) SET p.own = 1")

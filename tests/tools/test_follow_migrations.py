@@ -371,6 +371,7 @@ def random_migration(draw, n):
     )
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 9))])
 def test_random_migrations_beside_writers(follower, postgres, seed):

@@ -177,6 +177,7 @@ def test_clients_that_go_away_while_they_are_served(standalone):
     assert standalone.query("MATCH (n:Gone) RETURN count(n) AS n") == [{"n": 0}]
 
 
+@pytest.mark.heavy
 def test_stopping_while_clients_are_served(tmp_path):
     with Server.standalone(tmp_path) as server:
         server.wait_serving()

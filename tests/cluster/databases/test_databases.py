@@ -260,6 +260,7 @@ def test_large_commits_batches_and_index_builds_beside_other_databases(shared, d
     assert run(driver, name, COUNT) == [[1000]]
 
 
+@pytest.mark.heavy
 def test_failover_snapshot_and_restart(cluster):
     with cluster.driver() as driver:
         names = [create(driver) for _ in range(3)]

@@ -63,6 +63,7 @@ def holders(rows):
     return [(place, name) for place, name, erased, _ in rows if not erased and place != "backups"]
 
 
+@pytest.mark.heavy
 def test_deleted_values_leave_all_files_while_the_cluster_serves(tmp_path):
     with steady(tmp_path / "cluster") as cluster:
         with Graph(cluster.leader()) as db:

@@ -625,6 +625,7 @@ def alone(family, tmp_path_factory):
     return bytes_in(directory / "store")
 
 
+@pytest.mark.heavy
 def test_backups_keep_the_sharing(family, alone, tmp_path):
     cluster, names, directory = family
     source = cluster.leader()

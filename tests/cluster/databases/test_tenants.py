@@ -291,6 +291,7 @@ def retried_for_memory(work):
     wait_for(admitted, "memory has become free")
 
 
+@pytest.mark.heavy
 @counts_heap
 def test_forgotten_readers_and_a_returning_follower_within_a_small_budget(tmp_path):
     text = os.urandom(25_000).hex()

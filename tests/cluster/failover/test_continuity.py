@@ -386,6 +386,7 @@ def test_transactions_that_turn_immovable_do_not_starve_a_handover(shared):
     assert count(shared, "Tagged") == sum(commits)
 
 
+@pytest.mark.heavy
 def test_the_removal_of_the_leader_fails_no_transaction(cluster):
     leader = cluster.leader()
     with cluster.driver() as driver, clients_without_retries(driver, map_objects) as commits:
@@ -394,6 +395,7 @@ def test_the_removal_of_the_leader_fails_no_transaction(cluster):
     assert count(cluster, "Mapped") == count(cluster, "Part") == sum(commits)
 
 
+@pytest.mark.heavy
 def test_a_stop_of_the_leader_fails_no_transaction(cluster):
     with cluster.followers()[0].driver() as driver, clients_without_retries(driver, map_objects) as commits:
         assert cluster.leader().stop(90) == 0

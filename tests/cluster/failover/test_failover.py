@@ -103,6 +103,7 @@ def test_the_leader_is_killed_repeatedly(cluster, rounds):
     assert len(set(map(str, state_sums(cluster).values()))) == 1
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("rounds", [2, pytest.param(5, marks=pytest.mark.slow)])
 def test_all_three_are_killed_at_once(cluster, rounds):
@@ -131,6 +132,7 @@ def test_all_three_are_killed_at_once(cluster, rounds):
     assert len(set(map(str, state_sums(cluster).values()))) == 1
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(300)
 def test_members_are_restarted_one_after_another(cluster):
     writers = [Writer(cluster, f"r{i}", initial_retry_delay=0.1) for i in range(2)]
@@ -185,6 +187,7 @@ def test_a_driver_that_was_given_only_the_first_leader_survives_its_death(cluste
     assert result.records[0]["steps"] == 2
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(300)
 def test_a_bookmark_is_honoured_on_every_follower(shared_cluster):
     leader = shared_cluster.leader()

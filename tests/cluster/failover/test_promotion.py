@@ -50,6 +50,7 @@ def http_status(server, path):
         return error.code
 
 
+@pytest.mark.heavy
 def test_the_printed_steps_lead_back_to_three_voters(cluster, standby):
     wait_for(lambda: own_health(standby)["lag"] == 0, "the standby keeps up")
     standby.kill()
@@ -114,6 +115,7 @@ def assert_fenced(servers):
         assert "under a new id" not in status.stdout
 
 
+@pytest.mark.heavy
 def test_only_a_fence_stops_the_former_members_until_an_operator_decides(cluster, standby, tmp_path):
     standby.stop()
     data = standby.config["directory"]

@@ -99,6 +99,7 @@ def test_a_standby_keeps_the_writes_of_restored_voters_and_recovers_them(tmp_pat
         assert not listed(standby, "lost_writes")
 
 
+@pytest.mark.heavy
 def test_a_former_leader_with_another_history_stops_until_it_is_replaced(cluster):
     cluster.wait_applied()
     former, restored = cluster.leader(), cluster.followers()
@@ -121,6 +122,7 @@ def test_a_former_leader_with_another_history_stops_until_it_is_replaced(cluster
     assert (count(restored[0], "Lost"), count(restored[0], "Later")) == (0, 100)
 
 
+@pytest.mark.heavy
 def test_two_histories_without_a_leader_are_reported_and_either_can_be_kept(cluster):
     cluster.wait_applied()
     former, restored = cluster.leader(), cluster.followers()
@@ -146,6 +148,7 @@ def test_two_histories_without_a_leader_are_reported_and_either_can_be_kept(clus
     assert sorted(re.findall(r"loses? (\d+) commits", problem["remedy"])) == ["5", "7"]
 
 
+@pytest.mark.heavy
 def test_a_member_that_has_only_elections_at_stake_is_to_be_replaced(cluster):
     voters = cluster.alive()
     standby = add_standby(cluster)

@@ -50,6 +50,7 @@ def test_a_killed_leader_is_replaced_without_an_election_timeout(tmp_path):
         assert cluster.leader().write("MATCH (n:Before) SET n.after = true RETURN count(n) AS n")[0]["n"] == 1
 
 
+@pytest.mark.heavy
 def test_a_rolling_restart_fails_no_auto_commit_statement(tmp_path):
     with Cluster(tmp_path) as cluster, ThreadPoolExecutor() as pool:
         over = threading.Event()

@@ -64,6 +64,7 @@ def test_a_copy_beside_its_original_is_refused(cluster, tmp_path):
     assert [count(server) for server in cluster.alive()] == [150] * 3
 
 
+@pytest.mark.heavy
 def test_an_older_state_is_brought_up_to_date_before_it_votes(cluster, tmp_path):
     write(cluster, 0, 50)
     cluster.wait_applied()

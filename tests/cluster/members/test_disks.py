@@ -213,6 +213,7 @@ def test_a_graph_that_outgrows_its_disk_is_refused_in_time(tmp_path, small_disk)
         assert server.running()
 
 
+@pytest.mark.heavy
 def test_one_full_disk_of_three_and_then_all(tmp_path, small_disk):
     for node in (1, 2, 3):
         small_disk(tmp_path / f"node{node}")

@@ -51,6 +51,7 @@ def damage(path):
             file.write(bytes([byte[0] ^ 4]))
 
 
+@pytest.mark.heavy
 def test_a_follower_that_has_lost_the_end_of_its_log(cluster):
     """In most rounds, the follower dies before it has reported the lost entry as applied."""
     for total in (1, 2):
@@ -171,6 +172,7 @@ def test_without_whole_pages_the_members_name_the_remedy(cluster):
         says(server, "no member has whole pages: restore a backup")
 
 
+@pytest.mark.heavy
 def test_without_most_logs_the_members_name_the_remedy(cluster):
     cluster.wait_applied()
     whole, *others = cluster.alive()

@@ -73,6 +73,7 @@ def refusal(server):
     return done.stderr
 
 
+@pytest.mark.heavy
 def test_there_and_back_and_there_under_load(cluster):
     old = settled_format(cluster)
     cluster.leader().write("CALL db.bolt.holdFormat()")

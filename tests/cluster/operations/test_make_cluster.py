@@ -24,6 +24,7 @@ def script(tmp_path):
     return module
 
 
+@pytest.mark.heavy
 def test_later_runs_start_whatever_the_user_has_done(script, capsys):
     def run(*statements, login=AUTH):
         """Sends the statements while the script waits for Ctrl-C, and returns the script's output."""
@@ -74,6 +75,7 @@ def test_a_second_run_leaves_the_running_cluster_alone(script, capsys):
     assert "No member serves" in capsys.readouterr().out
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("last_line", ["The client example", "The tutorial goes on"])
 def test_closing_the_terminal_stops_the_members(script, last_line):
     program = (

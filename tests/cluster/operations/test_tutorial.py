@@ -116,6 +116,7 @@ def follow(text, home):
             terminal.follow(step)
 
 
+@pytest.mark.heavy
 def test_the_demonstration_leaves_the_default_database_alone(clone):
     advised = re.search(r"Try:\n(.*)", (clone / "said.txt").read_text())[1]
     with neo4j.GraphDatabase.driver("neo4j://127.0.0.2", auth=AUTH) as driver:
@@ -131,6 +132,7 @@ def test_the_readme(clone):
     assert done.stdout == re.search(r"print.*# (.*\n)", program)[1], done.stderr
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("language", TOOLS)
 def test_the_example(language, clone):
     if not shutil.which(TOOLS[language]):

@@ -83,6 +83,7 @@ def test_a_million_nodes_are_indexed_while_writes_go_on(cluster):
     wait_for(lambda: len({s.raft_status()["stateSums"] for s in cluster.servers.values()}) == 1, "equal state sums")
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(900)
 def test_a_duplicate_fails_the_constraint_on_all_and_removes_it(cluster):
     fill(cluster, FEWER, duplicate=True)

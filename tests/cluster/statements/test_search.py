@@ -65,6 +65,7 @@ def online(server):
     ] == ["ONLINE", "ONLINE"]
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(240)
 def test_search_answers_the_same_on_all_members(cluster):
     load(cluster, TEXTS[:3000])

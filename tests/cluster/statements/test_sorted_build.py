@@ -41,6 +41,7 @@ def replace_leader_beyond(cluster: Cluster, percent: int) -> None:
     leader.start()
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(600)
 def test_a_sorted_build_survives_a_failover_beside_writers(cluster: Cluster) -> None:
     stop = threading.Event()

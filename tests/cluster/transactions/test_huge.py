@@ -121,6 +121,7 @@ def begin(db, text=CREATE):
     db.run(text)
 
 
+@pytest.mark.heavy
 @both_ways
 def test_the_result_is_that_of_batches_in_one_commit(shared, leader, empty, explicit):
     twin = new_database(empty)
@@ -219,6 +220,7 @@ def test_undo(leader, db, text):
     assert state(db) == before and db.last_commit() == huge + 1
 
 
+@pytest.mark.heavy
 def test_indexes_of_all_kinds_and_a_snapshot_from_before(leader, empty):
     content = empty.furnish()
     empty.plain("CALL db.snapshot.create('before')")

@@ -494,6 +494,7 @@ def test_an_undo_keeps_the_key_and_can_have_one(client):
     assert client.once("k") == first and client.orders() == 0
 
 
+@pytest.mark.heavy
 def test_failover_and_restart(cluster):
     def answers():
         with cluster.driver(initial_retry_delay=0.1) as driver:

@@ -50,6 +50,7 @@ def writers(cluster):
     return start_writers(cluster)
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(300)
 def test_sixty_megabytes_beside_small_writes(cluster):
     writers = start_writers(cluster)
@@ -196,6 +197,7 @@ def test_removing_a_huge_value_beside_small_writes(cluster):
     assert taken(leader, "parts_replayed_on_lane") == 0
 
 
+@pytest.mark.heavy
 def test_unique_values_beside_writers_of_other_values(cluster, writers):
     leader = cluster.leader()
     leader.write("CREATE CONSTRAINT FOR (n:small) REQUIRE n.id IS UNIQUE")
@@ -226,6 +228,7 @@ def test_long_texts_are_indexed_beside_small_writes(cluster, writers):
     assert equal_sums(cluster)
 
 
+@pytest.mark.heavy
 @pytest.mark.timeout(300)
 def test_a_leader_killed_in_the_middle_leaves_all_or_nothing(cluster):
     cluster.leader().write("CREATE (:big {of: 'nobody', number: 0, text: ''})")

@@ -5,6 +5,7 @@ import pytest
 from harness import Server
 
 
+@pytest.mark.heavy
 def test_memory_decides(tmp_path):
     text, rows = "RETURN size($rows) AS n", [[None] * 1536] * 2800
     with Server.standalone(tmp_path / "roomy") as server:
