@@ -214,8 +214,9 @@ def interrupt(server, bolt, statement, streams=False):
     bolt.send(RUN, text, {}, {})
     bolt.send(PULL, {"n": -1})
     wait_for(lambda: server.query("SHOW TRANSACTIONS WHERE currentQuery = $text", {"text": text}), "the statement runs")
-    ended_by_itself = select.select([bolt.socket], [], [], 0.3)[0] and not streams
-    assert not ended_by_itself, bolt.receive()
+    # Lets it get deep into its work. What arrives meanwhile may be a mere keep-alive, so only the last assertion tells
+    # whether the statement has ended by itself.
+    select.select([bolt.socket], [], [], 0.3)
     bolt.send(RESET)
     failures = []
     while (message := bolt.receive()).tag != SUCCESS or message.fields[0]:
