@@ -187,9 +187,11 @@ void refuse_commits_of_firing_triggers(const graph::SelectedCommits& selected) {
   throw_error(
       ErrorCode::kProcedureCallFailed,
       fmt::format("Nothing was undone. The selection includes commits of `after` triggers, such as commit {}, so "
-                  "triggers that fire would correct their data twice. With {{afterTriggers: 'skip'}}, the undo "
-                  "reverses their work itself. To let them fire, select only the clients' commits, by `user`, "
-                  "`metadata` or `txIds`.",
+                  "triggers that fire would correct their data twice. Select only the clients' commits, by `user`, "
+                  "`metadata` or "
+                  "`txIds`. Or reverse the triggers' commits too, with {{afterTriggers: 'skip'}}. Then choose an "
+                  "`after` by which the "
+                  "triggers had caught up, or their work for earlier commits is lost as well.",
                   selected.trigger_commits.front()));
 }
 
