@@ -17,6 +17,9 @@ from harness import Cluster, Server, tls_keys
 # At its default threshold, the garbage collector takes an eighth of the time that Python needs for these tests.
 gc.set_threshold(50_000)
 
+# The servers that the tests start check every plan that they make.
+os.environ.setdefault("GRAFT_VERIFY_PLANS", "1")
+
 # The slowest modules start first, so that no worker begins a slow module near the end of the run.
 LONGEST = [
     "cluster/operations/test_tutorial.py",

@@ -22,11 +22,8 @@ class VerifiedPlan : public testing::Test {
   VerifiedPlan() {
     contain_failed_checks();
     plan_.root = &results_;
-    plan_.node_count = 3;
     results_.left = &middle_;
     middle_.left = &leaf_;
-    middle_.id = 1;
-    leaf_.id = 2;
   }
   ~VerifiedPlan() override { set_failed_check_handler(nullptr); }
 
@@ -59,9 +56,18 @@ TEST_F(VerifiedPlan, AnUnknownSlotIsFound) {
   EXPECT_FALSE(is_valid());
 }
 
-TEST_F(VerifiedPlan, ARepeatedNumberIsFound) {
-  leaf_.id = middle_.id;
+TEST_F(VerifiedPlan, ASlotMustBeBoundBeforeItIsRead) {
+  Expr variable;
+  variable.kind = ExprKind::kVariable;
+  variable.slot = 0;
+  PlanFilter filter;
+  filter.predicates = {&variable};
+  filter.left = &leaf_;
+  middle_.left = &filter;
+  plan_.slots.resize(1);
   EXPECT_FALSE(is_valid());
+  leaf_.available = {0};
+  EXPECT_TRUE(is_valid());
 }
 
 }  // namespace

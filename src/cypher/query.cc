@@ -35,7 +35,7 @@ namespace {
 
 const DatabaseCommand* database_command_of(const Statement& statement) {
   if (statement.command == nullptr || statement.command->kind != CommandKind::kDatabase) return nullptr;
-  return static_cast<const DatabaseCommand*>(statement.command);
+  return &statement.command->as<DatabaseCommand>();
 }
 
 bool is_dropping_command(const Statement& statement) {
@@ -149,8 +149,7 @@ class Prepared final : public PreparedQuery {
     GRAFT_CHECK(planned_.type == QueryType::kRead || effects().writes());
     if (waits_for_members()) columns_ = {"address", "state", "message", "success"};
     if (planned_.plan->root->op != PlanOp::kProduceResults) return;
-    for (const auto& column : static_cast<const PlanResults*>(planned_.plan->root)->columns)
-      columns_.push_back(column.first);
+    for (const auto& column : planned_.plan->root->as<PlanResults>().columns) columns_.push_back(column.first);
   }
   const std::vector<std::string>& columns() const override { return columns_; }
   QueryMode mode() const override { return statement_.mode; }

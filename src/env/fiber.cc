@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -22,20 +23,50 @@
 namespace graft::env {
 namespace {
 
-struct Unwind {};  // thrown by suspend() when a fiber is destroyed before its end
+// Mapping a stack takes as long as a small statement, so each thread keeps a few of the usual size. Like the thread's
+// own stack, they hold on to the pages that they have used.
+class SpareStacks {
+ public:
+  // Not inlined: a fiber may change threads, so the address of a thread-local variable must not be kept.
+  [[gnu::noinline]] static SpareStacks& of_thread() {
+    thread_local SpareStacks spare;
+    return spare;
+  }
+  ~SpareStacks() {
+    while (count_ > 0) boost::context::protected_fixedsize_stack().deallocate(stacks_[--count_]);
+  }
 
+  boost::context::stack_context take() {
+    return count_ > 0 ? stacks_[--count_] : boost::context::protected_fixedsize_stack(Fiber::kStackBytes).allocate();
+  }
+  bool keep(const boost::context::stack_context& stack) {
+    if (count_ == stacks_.size()) return false;
+    stacks_[count_++] = stack;
+    return true;
+  }
+
+ private:
+  std::array<boost::context::stack_context, 2> stacks_;
+  size_t count_ = 0;
+};
+
+// Boost.Context's StackAllocator.
+struct FiberStacks {
+  size_t bytes;
+
+  boost::context::stack_context allocate() const {
+    if (bytes == Fiber::kStackBytes) return SpareStacks::of_thread().take();
+    return boost::context::protected_fixedsize_stack(bytes).allocate();
+  }
+  void deallocate(boost::context::stack_context& stack) const noexcept {
 #if defined(__SANITIZE_ADDRESS__)
-// A fiber's first frames never return. ASan would report their red zones in the next mapping at the same address.
-struct FiberStacks : boost::context::protected_fixedsize_stack {
-  using basic_protected_fixedsize_stack::basic_protected_fixedsize_stack;
-  void deallocate(boost::context::stack_context& stack) noexcept {
+    // A fiber's first frames never return. ASan would report their red zones when the memory is used again.
     __asan_unpoison_memory_region(static_cast<char*>(stack.sp) - stack.size, stack.size);
-    basic_protected_fixedsize_stack::deallocate(stack);
+#endif
+    if (bytes != Fiber::kStackBytes || !SpareStacks::of_thread().keep(stack))
+      boost::context::protected_fixedsize_stack().deallocate(stack);
   }
 };
-#else
-using FiberStacks = boost::context::protected_fixedsize_stack;
-#endif
 
 thread_local const void* stack_top = nullptr;  // null: the thread's own stack, not yet looked up
 
@@ -110,7 +141,7 @@ struct Fiber::State {
 
 Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std::make_unique<State>()) {
   state_->body = std::move(body);
-  FiberStacks stacks(stack_bytes);
+  const FiberStacks stacks{stack_bytes};
   boost::context::stack_context stack = stacks.allocate();
   state_->top = stack.sp;
 #if defined(__SANITIZE_ADDRESS__)
@@ -118,7 +149,7 @@ Fiber::Fiber(std::function<void(Fiber&)> body, size_t stack_bytes) : state_(std:
   state_->stack_bytes = stack.size;
 #endif
   state_->inside = boost::context::fiber(std::allocator_arg, boost::context::preallocated(stack.sp, stack.size, stack),
-                                         stacks, [this](boost::context::fiber&& outside) {
+                                         FiberStacks(stacks), [this](boost::context::fiber&& outside) {
                                            State& s = *state_;
                                            s.entered();
                                            s.outside = std::move(outside);

@@ -14,7 +14,9 @@ class Fiber {
  public:
   static constexpr size_t kStackBytes = size_t{8} << 20;
 
-  // body must let no exception escape except the one from suspend().
+  struct Unwind {};  // thrown by suspend() when a fiber is destroyed before its end
+
+  // body must let no exception escape except Unwind.
   explicit Fiber(std::function<void(Fiber&)> body, size_t stack_bytes = kStackBytes);
   // Unwinds a body that has not ended: its suspend() throws.
   ~Fiber();

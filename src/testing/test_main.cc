@@ -1,5 +1,6 @@
 // The main function of all unit tests. It adds their processor times to GoogleTest's output, for scripts/jobs.py.
 
+#include <cstdlib>
 #include <ctime>
 
 #include <fmt/format.h>
@@ -24,6 +25,7 @@ class ProcessorTimePrinter : public testing::EmptyTestEventListener {
 }  // namespace graft
 
 int main(int argc, char** argv) {
+  setenv("GRAFT_VERIFY_PLANS", "1", 1);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   testing::InitGoogleTest(&argc, argv);
   testing::UnitTest::GetInstance()->listeners().Append(new graft::ProcessorTimePrinter);
   return RUN_ALL_TESTS();

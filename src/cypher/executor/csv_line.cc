@@ -12,7 +12,7 @@ Slot csv_line_slot(const PlanNode* top, const std::vector<Slot>& available) {
   for (const PlanNode* node = top; node != nullptr; node = node->left) {
     if (const Slot inner = csv_line_slot(node->right, available); inner != kNoSlot) return inner;
     if (node->op != PlanOp::kLoadCsv) continue;
-    const Slot slot = static_cast<const PlanLoadCsv*>(node)->line_slot;
+    const Slot slot = node->as<PlanLoadCsv>().line_slot;
     if (std::ranges::find(available, slot) != available.end()) return slot;
   }
   return kNoSlot;

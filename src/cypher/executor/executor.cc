@@ -1,6 +1,10 @@
 #include "cypher/executor/executor.h"
 
+#include <exception>
+
+#include "env/fiber.h"
 #include "graph/access/owner.h"
+#include "graph/read/read_set.h"
 
 namespace graft::cypher {
 
@@ -44,6 +48,19 @@ Executor::Executor(Executor* statement)
 void Executor::limit_work(uint64_t limit, std::function<uint64_t()> review) {
   work_limit_ = limit;
   review_ = std::move(review);
+}
+
+void Executor::end_turn() {
+  if (std::current_exception() != nullptr) return;  // a fiber cannot be suspended in a catch block
+  const OperatorTimer suspended(*this, nullptr);
+  turn_.fiber->suspend();
+}
+
+void Executor::hold_reads() {
+  for (const std::shared_ptr<graph::ReadSet>& reads : std::exchange(unheld_reads_, {})) {
+    graph::ReadSet* const held = context_.view().read_set();
+    held->adopt(std::exchange(*reads, held->branch()));
+  }
 }
 
 void Executor::start_over(std::shared_ptr<const Plan> plan) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,10 @@
 #include "cypher/executor/operator.h"
 #include "cypher/plan/plan.h"
 #include "cypher/runtime/query_context.h"
+
+namespace graft::env {
+class Fiber;
+}
 
 namespace graft::cypher {
 
@@ -78,12 +83,26 @@ class Executor final : public SubqueryFactory {
   void limit_work(uint64_t limit, std::function<uint64_t()> review);
   void check_work() {
     if (work_ > work_limit_) work_limit_ = review_();
-    if (work_ > work_cap_) throw WorkCapReached();
+    check_turn();
   }
-  // Lets an operator interrupt a subplan, which it then has to drop: check_work() throws once the work exceeds the cap.
-  struct WorkCapReached {};
-  uint64_t work_cap() const { return work_cap_; }
-  void set_work_cap(uint64_t cap) { work_cap_ = cap; }
+
+  // The clock by which methods take turns (scheduler.h): the hits, and other work in the same unit.
+  uint64_t effort() const { return work_ + other_effort_; }
+  void add_effort(uint64_t effort) { other_effort_ += effort; }
+  struct Turn {
+    uint64_t end = UINT64_MAX;    // by effort()
+    env::Fiber* fiber = nullptr;  // on which the method runs
+  };
+  Turn& turn() { return turn_; }
+  // Suspends the running method if its turn is over. Other operators of the statement may run meanwhile.
+  void check_turn() {
+    if (effort() > turn_.end) end_turn();
+  }
+  bool takes_turns() const { return turn_.end != UINT64_MAX; }
+  // The reads count for the transaction from the next hold_reads() on, which comes before any row leaves the statement.
+  void hold_later(std::shared_ptr<graph::ReadSet> reads) { unheld_reads_.insert(std::move(reads)); }
+  void hold_reads();
+
   // Drops all operators of a read, and runs another plan of the same statement instead. The caller keeps the old plan.
   void start_over(std::shared_ptr<const Plan> plan);
   // The path searches, on all of the statement's threads, that are in the middle of listing very many paths.
@@ -103,10 +122,13 @@ class Executor final : public SubqueryFactory {
   };
 
   void tally(int candidate, uint64_t scanned, uint64_t kept);
+  void end_turn();
 
   std::shared_ptr<const Plan> plan_;
   bool profiling_;
-  uint64_t work_ = 0, work_limit_ = UINT64_MAX, work_cap_ = UINT64_MAX;
+  uint64_t work_ = 0, work_limit_ = UINT64_MAX, other_effort_ = 0;
+  Turn turn_;
+  std::set<std::shared_ptr<graph::ReadSet>> unheld_reads_;
   std::function<uint64_t()> review_;
   std::atomic<int> own_long_listings_{0};
   std::atomic<int>* long_listings_ = &own_long_listings_;
@@ -127,13 +149,15 @@ class Executor final : public SubqueryFactory {
 // share of nested timers.
 class OperatorTimer {
  public:
-  OperatorTimer(Executor& executor, const PlanNode& plan) : executor_(executor), plan_(plan) {
+  OperatorTimer(Executor& executor, const PlanNode& plan) : OperatorTimer(executor, &plan) {}
+  // With null, it counts for no operator. That stops the timers around it while another method has its turn.
+  OperatorTimer(Executor& executor, const PlanNode* plan) : executor_(executor), plan_(plan) {
     if (executor.profiling()) before_ = untimed_since({});
   }
   ~OperatorTimer() {
     if (!executor_.profiling()) return;
     const OperatorCounters own = untimed_since(before_);
-    executor_.counters(plan_).add_work(own);
+    if (plan_ != nullptr) executor_.counters(*plan_).add_work(own);
     executor_.timed_.add_work(own);
   }
   OperatorTimer(const OperatorTimer&) = delete;
@@ -148,7 +172,7 @@ class OperatorTimer {
   }
 
   Executor& executor_;
-  const PlanNode& plan_;
+  const PlanNode* plan_;
   OperatorCounters before_;
 };
 

@@ -10,8 +10,9 @@ namespace graft::cypher {
 namespace {
 
 constexpr size_t kSearchRoundGrowth = 4;
-constexpr size_t kLeastDepth = 32;        // an index finds fewer hits no faster
-constexpr uint64_t kWorkPerListedId = 4;  // database hits that take about as long as scoring one entity
+constexpr size_t kLeastDepth = 32;  // an index finds fewer hits no faster
+// What the index does, in database hits that take about as long.
+constexpr uint64_t kWorkToScoreEntity = 4, kWorkToFindHit = 16 * kWorkToScoreEntity;
 
 }  // namespace
 
@@ -21,16 +22,18 @@ FilteredSearch::FilteredSearch(Executor& executor, const PlanProcedureCall& call
       plans_(*call.search),
       listing_row_(executor.slot_count()),
       test_row_(executor.slot_count()),
-      memory_(executor.context()) {}
+      memory_(executor.context()),
+      scheduler_(executor, {[this] { list(); }, [this] { listing_ = nullptr; }},
+                 {[this] { search_and_test(); }, [this] { test_ = nullptr; }}) {}
 
 std::unique_ptr<ProcedureRows> FilteredSearch::run(OpenSearch& search, const Argument& row, const Argument& outer) {
-  // Further rows may follow an error (data_error.h), and must not meet an operator that it has left half-way.
-  absl::Cleanup after_error = [&] { listing_ = nullptr, test_ = nullptr; };
+  scheduler_.start(plans_.turns);
   search.allow_other_reads();
+  search_ = &search;
+  outer_ = outer;
   start(search, row);
-  const Hits hits = find(search, outer);
+  const Hits hits = find();
   recheck(hits);
-  std::move(after_error).Cancel();
   listed_ = {};
   memory_.reset();
   return search.rows_of(hits);
@@ -38,7 +41,6 @@ std::unique_ptr<ProcedureRows> FilteredSearch::run(OpenSearch& search, const Arg
 
 void FilteredSearch::start(const OpenSearch& search, const Argument& row) {
   nodes_ = search.index().entity == graph::EntityKind::kNode;
-  is_listing_open_ = false;
   listed_.clear();
   is_listed_ = is_tested_ = has_passed_ = {};
   for (Batch* batch : {&listing_row_, &test_row_}) {
@@ -56,53 +58,47 @@ void FilteredSearch::start(const OpenSearch& search, const Argument& row) {
   }
 }
 
-FilteredSearch::Hits FilteredSearch::find(OpenSearch& search, const Argument& outer) {
-  const size_t k = search.wanted();
-  const uint64_t scanned = search.entities_scanned();
+FilteredSearch::Hits FilteredSearch::find() {
+  size_t winner = scheduler_.run();
+  if (winner == kTesting && !passed_) {
+    scheduler_.withdraw(kTesting);
+    winner = scheduler_.run();
+  }
+  scheduler_.declare_winner(winner);
+  if (winner == kListing) return best_listed();
+  if (executor_.profiling()) ++executor_.counters(call_).by_testing;
+  return *std::move(passed_);
+}
+
+// The cost of a search is counted beforehand, because its turn cannot end while it reads the index.
+void FilteredSearch::search_and_test() {
+  passed_.reset();
+  const size_t k = search_->wanted();
+  const uint64_t scanned = search_->entities_scanned();
   const size_t first = std::max(kLeastDepth, k + k / 2);
-  for (size_t n = search.depth_for(first); n != 0; n = search.depth_for(kSearchRoundGrowth * n)) {
-    const uint64_t most_ids = plans_.listed_per_hit == 0 ? 0 : plans_.listed_per_hit * n + scanned;
-    if (list_some(most_ids, kWorkPerListedId * most_ids)) return best_listed(search);
-    const Hits best = search.best(n);
+  for (size_t n = search_->depth_for(first); n != 0; n = search_->depth_for(kSearchRoundGrowth * n)) {
+    scheduler_.count_at_least(kTesting, kWorkToFindHit * n + kWorkToScoreEntity * scanned);
+    const Hits best = search_->best(n);
     Hits hits = passing(best, k);
-    if (hits.size() < k && best.size() == search.reliable_hits(n)) continue;
-    if (executor_.profiling()) ++executor_.counters(call_).by_testing;
-    return hits;
+    if (hits.size() < k && best.size() == search_->reliable_hits(n)) continue;
+    passed_ = std::move(hits);
+    return;
   }
-  list_all(outer);
-  return best_listed(search);
 }
 
-// A filter does not return before it has a row, so only an exception can stop it. The listing then starts over in the
-// next round, whose budget is four times as large.
-bool FilteredSearch::list_some(uint64_t most_ids, uint64_t most_work) {
-  const uint64_t outer_cap = executor_.work_cap(), cap = executor_.work() + most_work;
-  executor_.set_work_cap(std::min(cap, outer_cap));
-  const absl::Cleanup restore = [&] { executor_.set_work_cap(outer_cap); };
-  try {
-    while (listed_.size() < most_ids && executor_.work() < cap) {
-      if (listing_ == nullptr) listing_ = make_operator(executor_, *plans_.listing->plan);
-      if (!std::exchange(is_listing_open_, true)) listing_->open({&listing_row_, 0});
-      const Batch* batch = listing_->pull();
-      if (batch == nullptr) return true;
-      add_listed(*batch);
-    }
-  } catch (const Executor::WorkCapReached&) {
-    if (executor_.work() > outer_cap) throw;  // this search is part of another search's listing
-    listing_ = nullptr;
-    is_listing_open_ = false;
-  }
-  return false;
-}
-
-// Starts over, so that several threads can share the scan. They do so only for the statement's own argument row.
-void FilteredSearch::list_all(const Argument& outer) {
+// Several threads can share the scan, but only for the statement's own argument row.
+void FilteredSearch::list() {
   if (listing_ == nullptr) listing_ = make_operator(executor_, *plans_.listing->plan);
+  const bool needs_no_row = plans_.listing->arguments.empty() && executor_.is_root_argument(outer_);
   PipelineReader reader(executor_, *plans_.listing->plan);
-  const bool needs_no_row = plans_.listing->arguments.empty() && executor_.is_root_argument(outer);
-  reader.open(*listing_, needs_no_row ? outer : Argument{&listing_row_, 0});
-  while (const Batch* batch = reader.pull()) add_listed(*batch);
-  listing_ = nullptr;  // it may refer to the reader's morsels
+  const absl::Cleanup forget_morsels = [&] {
+    if (needs_no_row) listing_ = nullptr;
+  };
+  reader.open(*listing_, needs_no_row ? outer_ : Argument{&listing_row_, 0});
+  while (const Batch* batch = reader.pull()) {
+    add_listed(*batch);
+    scheduler_.count_at_least(kListing, kWorkToScoreEntity * listed_.size());
+  }
 }
 
 void FilteredSearch::add_listed(const Batch& batch) {
@@ -113,7 +109,7 @@ void FilteredSearch::add_listed(const Batch& batch) {
   }
 }
 
-FilteredSearch::Hits FilteredSearch::best_listed(OpenSearch& search) {
+FilteredSearch::Hits FilteredSearch::best_listed() {
   if (executor_.profiling()) ++executor_.counters(call_).by_listing;
   if (!std::ranges::is_sorted(listed_)) {
     std::ranges::sort(listed_, [](uint64_t a, uint64_t b) {
@@ -121,7 +117,7 @@ FilteredSearch::Hits FilteredSearch::best_listed(OpenSearch& search) {
       return a < b;
     });
   }
-  return search.best_among(listed_);
+  return search_->best_among(listed_);
 }
 
 FilteredSearch::Hits FilteredSearch::passing(const Hits& hits, size_t k) {
@@ -131,7 +127,7 @@ FilteredSearch::Hits FilteredSearch::passing(const Hits& hits, size_t k) {
     const std::span<const VectorHit> next = std::span(hits).subspan(at, count);
     test(next);
     for (const VectorHit& hit : next)
-      if (passed.size() < k && (is_listed_.contains(hit.id) || has_passed_.contains(hit.id))) passed.push_back(hit);
+      if (passed.size() < k && has_passed_.contains(hit.id)) passed.push_back(hit);
   }
   return passed;
 }
@@ -139,7 +135,7 @@ FilteredSearch::Hits FilteredSearch::passing(const Hits& hits, size_t k) {
 void FilteredSearch::test(std::span<const VectorHit> hits) {
   graph::List unknown;
   for (const VectorHit& hit : hits) {
-    if (!is_listed_.contains(hit.id) && is_tested_.add(hit.id)) unknown.push_back(entity(hit.id));
+    if (is_tested_.add(hit.id)) unknown.push_back(entity(hit.id));
   }
   if (unknown.empty()) return;
   test_row_.column(plans_.hits).set(0, graph::Value::list(std::move(unknown)));

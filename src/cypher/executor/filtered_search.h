@@ -1,15 +1,13 @@
 #pragma once
 
-// Applies the WHERE inside SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits it
-// takes turns between two ways to the answer, with a depth n a little above k, and four times as much in each further
-// round:
+// Applies the WHERE inside SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits, two
+// methods take turns (scheduler.h):
 //
-//   1. List the entities that pass, within a budget that grows with n. If the listing ends, rank those entities.
-//   2. Search the whole index to the depth n, and test the hits. If k of them pass, or the index has no more, they
-//      are the answer.
+//   1. List the entities that pass. If the listing ends, rank those entities.
+//   2. Search the whole index to a depth n a little above k, and test the hits. If k of them pass, or the index has no
+//      more, they are the answer. Otherwise search four times as deep, until the index would be slow at that depth.
 //
-// Once the index would be slow at that depth, the listing runs to its end. No estimate is involved, and the predicate
-// never runs while the index is being read.
+// No estimate is involved, and the predicate never runs while the index is being read.
 
 #include <memory>
 #include <optional>
@@ -17,6 +15,7 @@
 #include <vector>
 
 #include "cypher/executor/executor.h"
+#include "cypher/executor/scheduler.h"
 #include "cypher/plan/search_subplans.h"
 #include "cypher/procedures/search_clause.h"
 #include "graph/value/id_set.h"
@@ -33,15 +32,16 @@ class FilteredSearch {
  private:
   using Hits = std::vector<VectorHit>;
 
+  static constexpr size_t kListing = 0, kTesting = 1;
+
   void start(const OpenSearch& search, const Argument& row);
-  Hits find(OpenSearch& search, const Argument& outer);
+  Hits find();
 
-  // Returns whether the listing has ended.
-  bool list_some(uint64_t most_ids, uint64_t most_work);
-  void list_all(const Argument& outer);
+  void list();
   void add_listed(const Batch& batch);
-  Hits best_listed(OpenSearch& search);
+  Hits best_listed();
 
+  void search_and_test();
   // The first k hits that pass, or all that do.
   Hits passing(const Hits& hits, size_t k);
   void test(std::span<const VectorHit> hits);
@@ -59,10 +59,14 @@ class FilteredSearch {
 
   // The state of one run.
   bool nodes_ = true;
-  bool is_listing_open_ = false;
+  OpenSearch* search_ = nullptr;
+  Argument outer_;
   std::vector<uint64_t> listed_;  // distinct
   graph::IdSet is_listed_, is_tested_, has_passed_;
+  std::optional<Hits> passed_;  // none: the index has become too slow
   MemoryAccount memory_;
+
+  Scheduler scheduler_;
 };
 
 // For PROFILE: adds to the details which of the two ways has answered.

@@ -15,9 +15,8 @@ OperatorPtr make_binary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kCartesianProduct: return make_cartesian_product(executor, plan);
     case PlanOp::kNodeHashJoin:
     case PlanOp::kValueHashJoin: return make_hash_join(executor, plan);
-    default:
-      return static_cast<const PlanUnion&>(plan).fallback_of != nullptr ? make_fallback(executor, plan)
-                                                                        : make_union(executor, plan);
+    case PlanOp::kFallback: return make_fallback(executor, plan);
+    default: return make_union(executor, plan);
   }
 }
 
@@ -40,8 +39,8 @@ OperatorPtr make_unary(Executor& executor, const PlanNode& plan) {
     case PlanOp::kLimitWithTies: return make_limit_with_ties(executor, plan);
     case PlanOp::kUnwind: return make_unwind(executor, plan);
     case PlanOp::kOptional:
-      return static_cast<const PlanOptional&>(plan).argument_row == kNoSlot ? make_optional(executor, plan)
-                                                                            : make_batched_optional(executor, plan);
+      return plan.as<PlanOptional>().argument_row == kNoSlot ? make_optional(executor, plan)
+                                                             : make_batched_optional(executor, plan);
     case PlanOp::kMemoize: return make_memoize(executor, plan);
     case PlanOp::kTopBound: return make_top_bound(executor, plan);
     case PlanOp::kEager: return make_eager(executor, plan);
@@ -78,7 +77,7 @@ OperatorPtr make_operator(Executor& executor, const PlanNode& plan) {
     case PlanOp::kNodeCountFromCountStore:
     case PlanOp::kRelationshipCountFromCountStore: return make_count_store(executor, plan);
     case PlanOp::kSchemaCommand:
-      switch (static_cast<const PlanSchemaCommand&>(plan).command->kind) {
+      switch (plan.as<PlanSchemaCommand>().command->kind) {
         case CommandKind::kAccess: return make_access_command(executor, plan);
         case CommandKind::kDatabase: return make_database_command(executor, plan);
         default: return make_schema_command(executor, plan);

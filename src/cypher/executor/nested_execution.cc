@@ -19,7 +19,7 @@ class NestedExecution final : public NestedStatement {
         nesting_(context.options().nesting + 1),
         ended_(mode == QueryMode::kExplain) {
     if (executor_.plan().root->op != PlanOp::kProduceResults) return;
-    for (const auto& [name, slot] : static_cast<const PlanResults*>(executor_.plan().root)->columns) {
+    for (const auto& [name, slot] : executor_.plan().root->as<PlanResults>().columns) {
       columns_.push_back(name);
       slots_.push_back(slot);
     }

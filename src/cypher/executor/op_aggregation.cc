@@ -335,10 +335,10 @@ class AggregationOperator final : public PipelineBreaker, private GroupOverflow:
 
 OperatorPtr make_aggregation(Executor& executor, const PlanNode& plan) {
   if (plan.op == PlanOp::kDistinct) {
-    return std::make_unique<AggregationOperator>(executor, plan, static_cast<const PlanDistinct&>(plan).grouping,
+    return std::make_unique<AggregationOperator>(executor, plan, plan.as<PlanDistinct>().grouping,
                                                  std::span<const SlotExpr>(), kNoSlot, kNoSlot);
   }
-  const auto& aggregation = static_cast<const PlanAggregation&>(plan);
+  const auto& aggregation = plan.as<PlanAggregation>();
   return std::make_unique<AggregationOperator>(executor, plan, aggregation.grouping, aggregation.aggregations,
                                                aggregation.weight, aggregation.entity);
 }

@@ -40,7 +40,7 @@ class Apply final : public Operator {
 
   void open_right() {
     const PlanNode& plan = *plan_node_.right;
-    const Slot slot = plan.op == PlanOp::kOptional ? static_cast<const PlanOptional&>(plan).argument_row : kNoSlot;
+    const Slot slot = plan.op == PlanOp::kOptional ? plan.as<PlanOptional>().argument_row : kNoSlot;
     if (slot == kNoSlot) return right().open({in_, in_->rows()[position_++]});
     uint64_t* const numbers = in_->column(slot).set_words(Column::Form::kIntegers, in_->size);
     std::iota(numbers, numbers + in_->size, uint64_t{0});
@@ -92,7 +92,7 @@ class PlainTest {
   static bool covers(const PlanNode& right) {
     if ((right.op != PlanOp::kExpandInto && right.op != PlanOp::kExpandAll) || right.left->op != PlanOp::kArgument)
       return false;
-    const auto& expand = static_cast<const PlanExpand&>(right);
+    const auto& expand = right.as<PlanExpand>();
     return expand.unique_with.empty() && expand.predicates.empty();
   }
 
@@ -149,7 +149,7 @@ class SemiApply final : public Operator {
  public:
   SemiApply(Executor& executor, const PlanNode& plan) : Operator(executor, plan) {
     if (!context().options().row_by_row && PlainTest::covers(*plan.right))
-      test_ = std::make_unique<PlainTest>(context(), static_cast<const PlanExpand&>(*plan.right));
+      test_ = std::make_unique<PlainTest>(context(), plan.right->as<PlanExpand>());
   }
 
  private:
@@ -225,7 +225,7 @@ class SemiApply final : public Operator {
     return nullptr;
   }
 
-  const PlanApply& apply_ = static_cast<const PlanApply&>(plan_node_);
+  const PlanApply& apply_ = plan_node_.as<PlanApply>();
   std::vector<graph::NodeId> nodes_;
   std::unique_ptr<PlainTest> test_;
   std::vector<uint32_t> kept_;

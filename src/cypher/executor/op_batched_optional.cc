@@ -13,7 +13,7 @@ class BatchedOptional final : public Operator {
  public:
   BatchedOptional(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        optional_(static_cast<const PlanOptional&>(plan)),
+        optional_(plan.as<PlanOptional>()),
         out_(make_batch()),
         passed_slots_(slots_but(optional_.nulls)),
         matched_slots_(slots_but(passed_slots_)) {}

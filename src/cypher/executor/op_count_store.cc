@@ -11,7 +11,7 @@ class CountStore final : public Operator {
  public:
   CountStore(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        count_(static_cast<const PlanCountStore&>(plan)),
+        count_(plan.as<PlanCountStore>()),
         out_(make_batch()),
         keep_(slots_but({count_.count})) {}
 

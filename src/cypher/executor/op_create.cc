@@ -11,8 +11,7 @@ class Create final : public Operator {
  public:
   Create(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        creator_(executor, context(), static_cast<const PlanCreate&>(plan).nodes,
-                 static_cast<const PlanCreate&>(plan).relationships, false) {}
+        creator_(executor, context(), plan.as<PlanCreate>().nodes, plan.as<PlanCreate>().relationships, false) {}
 
  private:
   void start() override { left().open(argument()); }

@@ -18,7 +18,7 @@ namespace {
 class Delete final : public Operator {
  public:
   Delete(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), delete_(static_cast<const PlanDelete&>(plan)), all_types_({}) {
+      : Operator(executor, plan), delete_(plan.as<PlanDelete>()), all_types_({}) {
     for (const Expr* e : delete_.expressions) expressions_.push_back(compile_expression(e));
   }
 

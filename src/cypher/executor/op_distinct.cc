@@ -16,7 +16,7 @@ class Distinct final : public Operator {
  public:
   Distinct(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan), seen_(context()), portions_(context()), gauge_(context()) {
-    for (const SlotExpr& item : static_cast<const PlanDistinct&>(plan).grouping) {
+    for (const SlotExpr& item : plan.as<PlanDistinct>().grouping) {
       items_.emplace_back(item.slot, compile_expression(item.expression));
     }
     values_.resize(items_.size());
@@ -138,7 +138,7 @@ bool returns_only_its_keys(const PlanDistinct& distinct) {
 // Only an aggregation can use several threads, but it returns no row before it has read all.
 OperatorPtr make_distinct(Executor& executor, const PlanNode& plan) {
   if (Morsels::worth(executor, *plan.left) > 1 && is_read_to_end(executor.plan(), plan) &&
-      returns_only_its_keys(static_cast<const PlanDistinct&>(plan)))
+      returns_only_its_keys(plan.as<PlanDistinct>()))
     return make_aggregation(executor, plan);
   return std::make_unique<Distinct>(executor, plan);
 }

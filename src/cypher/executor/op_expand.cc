@@ -19,7 +19,7 @@ class Expand final : public Operator {
  public:
   Expand(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        expand_(static_cast<const PlanExpand&>(plan)),
+        expand_(plan.as<PlanExpand>()),
         optional_(plan.op == PlanOp::kOptionalExpandAll),
         out_(make_batch()),
         keep_(slots_kept(expand_, {expand_.relationship, expand_.to})),

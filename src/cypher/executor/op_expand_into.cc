@@ -18,7 +18,7 @@ class ExpandInto final : public Operator {
  public:
   ExpandInto(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        expand_(static_cast<const PlanExpand&>(plan)),
+        expand_(plan.as<PlanExpand>()),
         optional_(plan.op == PlanOp::kOptionalExpandInto),
         out_(make_batch()),
         keep_(slots_kept(expand_, {expand_.relationship})),

@@ -1,86 +1,190 @@
-// Fallback: the rows of a plan that starts from an ordered seek, and if that gives up, the rest from another plan. The
-// planner has to guess how soon an index's order leads to matches; this bounds the cost of a wrong guess.
+// See PlanFallback.
 
-#include <absl/container/flat_hash_set.h>
+#include <absl/container/flat_hash_map.h>
 
+#include <array>
 #include <vector>
 
 #include "cypher/executor/executor.h"
 #include "cypher/executor/operators.h"
 #include "cypher/executor/parallel/pipeline_reader.h"
+#include "cypher/executor/row_buffer.h"
+#include "cypher/executor/scheduler.h"
+#include "cypher/plan/label_cover.h"
+#include "cypher/plan/operator_traits.h"
 
 namespace graft::cypher {
 namespace {
 
-class FallbackOperator final : public Operator {
+bool has_given_up(const PlanSeek* seek, Executor& executor) {
+  if (seek == nullptr) return false;
+  const graph::Value& gave_up = executor.locals()[seek->gave_up];
+  return !gave_up.is_null() && gave_up.as_boolean();
+}
+
+// The left side either finds all rows, or none.
+class SeekFallback final : public Operator {
  public:
-  FallbackOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
-        union_(static_cast<const PlanUnion&>(plan)),
-        seek_(*union_.fallback_of),
-        out_(make_batch()),
-        keep_(slots_but(union_.slots)),
-        other_(executor, *plan.right),
-        memory_(context()) {}
+  SeekFallback(Executor& executor, const PlanFallback& plan)
+      : Operator(executor, plan), plan_(plan), cover_(context(), plan.cover), other_(executor, *plan.right) {}
 
  private:
   void start() override {
-    in_order_ = true;
-    returned_.clear();
-    memory_.reset();
-    left().open(argument());
+    seeks_ = plan_.reason != PlanFallback::kLabels || cover_.holds();
+    if (seeks_) left().open(argument());
+    else other_.open(right(), argument());
   }
 
   Batch* next() override {
-    if (in_order_) {
-      if (const Batch* batch = left().pull()) {
-        const size_t before = returned_.size();
-        for (const uint32_t row : batch->rows()) returned_.insert(entity_at(*batch, row));
-        memory_.charge((returned_.size() - before) * 2 * sizeof(uint64_t));
-        return give(*batch, batch->rows());
-      }
-      if (!executor_.locals()[seek_.fallback.gave_up].as_boolean()) return nullptr;
-      in_order_ = false;
+    if (seeks_) {
+      if (Batch* batch = left().pull()) return batch;
+      if (!has_given_up(plan_.seek, executor_)) return nullptr;
+      seeks_ = false;
       other_.open(right(), argument());
     }
-    while (const Batch* batch = other_.pull()) {
-      rows_.clear();
-      for (const uint32_t row : batch->rows()) {
-        if (returned_.empty() || !returned_.contains(entity_at(*batch, row))) rows_.push_back(row);
-      }
-      if (!rows_.empty()) return give(*batch, rows_);
-    }
-    return nullptr;
+    return other_.pull();
   }
 
-  uint64_t entity_at(const Batch& batch, uint32_t row) const {
-    const Column& column = batch.column(seek_.entity);
-    const bool relationships = seek_.op == PlanOp::kRelationshipIndexSeek || seek_.op == PlanOp::kRelationshipByIdSeek;
-    return relationships ? column.get(row).as_relationship() : column.node(row);
-  }
-
-  Batch* give(const Batch& batch, std::span<const uint32_t> rows) {
-    out_.clear_all();
-    for (const Slot slot : union_.slots) out_.column(slot).append(batch.column(slot), rows, 0);
-    out_.append_repeated(*argument().batch, argument().row, static_cast<uint32_t>(rows.size()), keep_);
-    return &out_;
-  }
-
-  const PlanUnion& union_;
-  const PlanSeek& seek_;
-  Batch out_;
-  std::vector<Slot> keep_;
+  const PlanFallback& plan_;
+  LabelCoverCheck cover_;
   PipelineReader other_;
+  bool seeks_ = true;
+};
+
+// Remembers the rows that one side has returned, and takes them out of the other side's.
+class ReturnedRows {
+ public:
+  ReturnedRows(Executor& executor, std::vector<Slot> slots)
+      : rows_(executor.context(), executor.slot_count(), std::move(slots)), memory_(executor.context()) {}
+
+  void clear() {
+    rows_.clear();
+    unmet_.clear();
+    memory_.reset();
+  }
+  void add(const Batch& batch) { rows_.add(batch); }
+
+  // Returns whether any row is left.
+  bool remove_from(Batch* batch) {
+    if (rows_.size() > 0) count_rows();
+    if (unmet_.empty()) return true;
+    kept_.clear();
+    for (const uint32_t row : batch->rows()) {
+      const auto found = unmet_.find(values_of(*batch, row));
+      if (found == unmet_.end()) kept_.push_back(row);
+      else if (--found->second == 0) unmet_.erase(found);
+    }
+    if (!kept_.empty()) batch->select(kept_);
+    return !kept_.empty();
+  }
+
+ private:
+  struct Hash {
+    size_t operator()(const graph::Value& row) const { return hash_equivalent(row); }
+  };
+  struct Equal {
+    bool operator()(const graph::Value& a, const graph::Value& b) const { return compare_order(a, b) == 0; }
+  };
+
+  graph::Value values_of(const Batch& batch, uint32_t row) const {
+    QueryContext::tick();
+    graph::List values;
+    for (const Slot slot : rows_.kept()) values.push_back(batch.column(slot).get(row));
+    return graph::Value::list(std::move(values));
+  }
+
+  void count_rows() {
+    constexpr size_t kBytesPerEntry = 96;
+    memory_.charge(rows_.size() * (kBytesPerEntry + rows_.kept().size() * sizeof(graph::Value)));
+    const Batch rows = rows_.take_rows();
+    for (uint32_t row = 0; row < rows.size; ++row) ++unmet_[values_of(rows, row)];
+  }
+
+  RowBuffer rows_;
+  absl::flat_hash_map<graph::Value, uint64_t, Hash, Equal> unmet_;  // how often each row is yet to come
   MemoryAccount memory_;
-  absl::flat_hash_set<uint64_t> returned_;  // entities of the seek, each with all its rows
-  std::vector<uint32_t> rows_;
-  bool in_order_ = true;
+  std::vector<uint32_t> kept_;
+};
+
+class OrderedFallback final : public Operator {
+ public:
+  OrderedFallback(Executor& executor, const PlanFallback& plan)
+      : Operator(executor, plan),
+        plan_(plan),
+        returned_(executor, slots_but(slots_but(plan.slots))),
+        scheduler_(executor, {[this] { step(kLeft); }, [this] { drop_left(); }},
+                   {[this] { step(kRight); }, [this] { drop_right(); }}) {}
+
+ private:
+  static constexpr size_t kLeft = 0, kRight = 1;
+
+  void start() override {
+    if (plan_.turns) scheduler_.start(*plan_.turns);
+    returned_.clear();
+    is_open_ = {};
+    left_gave_up_ = false;
+    winner_.reset();
+    effort_above_ = 0;
+  }
+
+  // A step may be suspended, so it stores its results only at its end.
+  void step(size_t side) {
+    if (side == kLeft) {
+      executor_.add_effort(std::exchange(effort_above_, 0));
+      executor_.check_turn();
+    }
+    Operator& input = side == kLeft ? left() : right();
+    if (!std::exchange(is_open_[side], true)) input.open(argument());
+    Batch* const batch = input.pull();
+    batch_ = batch;
+    left_gave_up_ = side == kLeft && batch == nullptr && has_given_up(plan_.seek, executor_);
+  }
+
+  size_t next_step() {
+    if (plan_.turns) return scheduler_.run();
+    const size_t side = winner_.value_or(kLeft);
+    step(side);
+    return side;
+  }
+
+  Batch* next() override {
+    if (!winner_ && is_open_[kLeft]) effort_above_ += executor_.effort() - effort_at_return_;
+    for (;;) {
+      const size_t side = next_step();
+      // A side that sorts has done nearly all of its work by its first row.
+      const bool has_won = side == kRight || batch_ == nullptr || has_trait(*plan_.left, OperatorTraits::kDrains);
+      if (!winner_ && has_won) declare_winner(left_gave_up_ ? kRight : side);
+      if (left_gave_up_) continue;
+      if (batch_ == nullptr) return nullptr;
+      if (side == kRight && !returned_.remove_from(batch_)) continue;
+      if (!winner_) returned_.add(*batch_);
+      if (!winner_ && plan_.turns) scheduler_.rely_on(kLeft);
+      effort_at_return_ = executor_.effort();
+      return batch_;
+    }
+  }
+
+  void declare_winner(size_t side) {
+    winner_ = side;
+    if (plan_.turns) scheduler_.declare_winner(side);
+  }
+
+  const PlanFallback& plan_;
+  ReturnedRows returned_;
+  std::array<bool, 2> is_open_{};
+  Batch* batch_ = nullptr;  // of the last step
+  bool left_gave_up_ = false;
+  std::optional<size_t> winner_;
+  // What later operators do with the left side's rows, such as a further filter, counts as the work of that side.
+  uint64_t effort_above_ = 0, effort_at_return_ = 0;
+  Scheduler scheduler_;
 };
 
 }  // namespace
 
 OperatorPtr make_fallback(Executor& executor, const PlanNode& plan) {
-  return std::make_unique<FallbackOperator>(executor, plan);
+  if (is_ordered_fallback(plan)) return std::make_unique<OrderedFallback>(executor, plan.as<PlanFallback>());
+  return std::make_unique<SeekFallback>(executor, plan.as<PlanFallback>());
 }
 
 }  // namespace graft::cypher

@@ -14,7 +14,7 @@ class Foreach final : public Operator {
  public:
   Foreach(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        foreach_(static_cast<const PlanForeach&>(plan)),
+        foreach_(plan.as<PlanForeach>()),
         list_(compile_expression(foreach_.list)),
         inner_(make_batch()),
         row_slots_(plan.left->available) {}

@@ -20,7 +20,7 @@ class IdSeek final : public Operator {
  public:
   IdSeek(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        seek_(static_cast<const PlanIdSeek&>(plan)),
+        seek_(plan.as<PlanIdSeek>()),
         nodes_(plan.op == PlanOp::kNodeByIdSeek),
         out_(make_batch()),
         keep_(slots_but({seek_.entity, seek_.from, seek_.to})),
@@ -35,7 +35,7 @@ class IdSeek final : public Operator {
     Value value;
     HeldError error;
     const bool failed = !error.attempt([&] { value = ids_->eval(argument_frame()); });
-    const Slot gave_up = seek_.fallback.gave_up;
+    const Slot gave_up = seek_.gave_up;
     if (gave_up != kNoSlot) executor_.locals()[gave_up] = Value::boolean(failed);
     if (failed) {
       if (!seek_.ids->defers_errors) error.throw_if_any();

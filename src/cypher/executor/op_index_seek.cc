@@ -16,12 +16,13 @@ class IndexSeek final : public Operator {
  public:
   IndexSeek(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        seek_(static_cast<const PlanIndexSeek&>(plan)),
+        seek_(plan.as<PlanIndexSeek>()),
         nodes_(plan.op != PlanOp::kRelationshipIndexSeek),
         out_(make_batch()),
         keep_(slots_but({seek_.entity, seek_.from, seek_.to})),
         rows_(seek_.entity, seek_.from, seek_.to, seek_.directed),
-        reader_(context(), &executor, seek_) {}
+        reader_(context(), &executor, seek_),
+        growth_(seek_.feeds_subquery ? BatchGrowth::kSlow : BatchGrowth::kFast) {}
 
  private:
   void start() override {
@@ -29,13 +30,10 @@ class IndexSeek final : public Operator {
     // A transaction reserves the entries that it reads, also those beyond a LIMIT.
     if (seek_.ordered && !context().view().is_version()) growth_.start_with_one_row();
     const bool has_keys = reader_.open(argument_frame());
-    budget_ = UINT64_MAX;
-    const SeekFallback& fallback = seek_.fallback;
-    if (fallback.gave_up == kNoSlot) return;
-    executor_.locals()[fallback.gave_up] = graph::Value::boolean(false);
-    lacks_some_ = fallback.unindexed != Unindexed::kNone && !indexes_all();
-    const bool lacks_first = lacks_some_ && (seek_.descending || fallback.unindexed == Unindexed::kAnywhere);
-    budget_ = has_keys && !lacks_first ? fallback.budget : 0;
+    if (seek_.gave_up == kNoSlot) return;
+    executor_.locals()[seek_.gave_up] = graph::Value::boolean(false);
+    lacks_some_ = seek_.unindexed != Unindexed::kNone && !indexes_all();
+    is_useless_ = !has_keys || (lacks_some_ && (seek_.descending || seek_.unindexed == Unindexed::kAnywhere));
   }
 
   // Whether all entities of the label or type have an entry. The counts know nothing of hidden properties.
@@ -52,15 +50,17 @@ class IndexSeek final : public Operator {
   }
 
   Batch* next() override {
-    while (budget_ > 0) {
-      const size_t entries = reader_.read(std::min<uint64_t>(growth_.next(), budget_), &ids_);
+    while (!is_useless_) {
+      const size_t entries = reader_.read(growth_.next(), &ids_);
       if (entries == 0) break;
-      budget_ -= entries;
       hit(entries);
+      // The entities lie on other pages each, whereas a scan that takes turns with this seek reads its pages in order.
+      if (seek_.ordered) executor_.add_effort(static_cast<uint64_t>(kIndexOrderCost - 1) * entries);
       if (!ids_.empty()) return emit();
       context().check();
+      executor_.check_turn();
     }
-    if (budget_ == 0 || lacks_some_) executor_.locals()[seek_.fallback.gave_up] = graph::Value::boolean(true);
+    if (is_useless_ || lacks_some_) executor_.locals()[seek_.gave_up] = graph::Value::boolean(true);
     return nullptr;
   }
 
@@ -86,8 +86,7 @@ class IndexSeek final : public Operator {
   std::vector<Slot> keep_;
   RelationshipRows rows_;
   IndexReader reader_;
-  uint64_t budget_ = 0;  // entries
-  bool lacks_some_ = false;
+  bool lacks_some_ = false, is_useless_ = false;
   std::vector<uint64_t> ids_;
   BatchGrowth growth_;
 };

@@ -84,7 +84,7 @@ class Union final : public Operator {
  public:
   Union(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        union_(static_cast<const PlanUnion&>(plan)),
+        union_(plan.as<PlanUnion>()),
         out_(make_batch()),
         keep_(slots_but(union_.slots)),
         left_is_mine_(plan.left->op == PlanOp::kUnion && union_.left_slots == union_.slots &&

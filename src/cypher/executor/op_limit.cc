@@ -11,8 +11,8 @@ class Limit final : public Operator {
  public:
   Limit(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        count_(compile_expression(static_cast<const PlanLimit&>(plan).count)),
-        skip_(compile_expression(static_cast<const PlanLimit&>(plan).skip)),
+        count_(compile_expression(plan.as<PlanLimit>().count)),
+        skip_(compile_expression(plan.as<PlanLimit>().skip)),
         exhaustive_(has_side_effects(*plan.left)) {}
 
  private:
@@ -46,7 +46,7 @@ class Limit final : public Operator {
 class Skip final : public Operator {
  public:
   Skip(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), count_(compile_expression(static_cast<const PlanLimit&>(plan).count)) {}
+      : Operator(executor, plan), count_(compile_expression(plan.as<PlanLimit>().count)) {}
 
  private:
   void start() override {

@@ -12,7 +12,7 @@ class LimitWithTies final : public Operator {
  public:
   LimitWithTies(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        limit_(static_cast<const PlanLimitWithTies&>(plan)),
+        limit_(plan.as<PlanLimitWithTies>()),
         count_(compile_expression(limit_.count)),
         skip_(compile_expression(limit_.skip)),
         last_(limit_.keys.size()) {
@@ -25,15 +25,12 @@ class LimitWithTies final : public Operator {
     if (skip_ != nullptr && rest_ > 0) rest_ += row_count(*skip_, argument_frame(), "SKIP");
     done_ = rest_ == 0;
     has_last_ = false;
-    // An OPTIONAL MATCH may return its row without having opened the seek.
-    if (limit_.gave_up != kNoSlot) executor_.locals()[limit_.gave_up] = graph::Value::boolean(false);
     left().open(argument());
   }
 
   Batch* next() override {
     Batch* batch = done_ ? nullptr : left().pull();
-    if (batch == nullptr || (limit_.gave_up != kNoSlot && executor_.locals()[limit_.gave_up].as_boolean()))
-      return batch;
+    if (batch == nullptr) return nullptr;
     const auto rows = batch->rows();
     if (limit_.counts_groups) return whole_groups(batch);
     if (rows.size() < rest_) {

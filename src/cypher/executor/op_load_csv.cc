@@ -29,7 +29,7 @@ class LoadCsv final : public Operator {
  public:
   LoadCsv(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        load_(static_cast<const PlanLoadCsv&>(plan)),
+        load_(plan.as<PlanLoadCsv>()),
         url_(compile_expression(load_.url)),
         out_(make_batch()),
         keep_(slots_but({load_.slot, load_.line_slot, load_.file_slot})) {}

@@ -18,7 +18,7 @@ class Memoize final : public Operator {
  public:
   Memoize(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        memoize_(static_cast<const PlanMemoize&>(plan)),
+        memoize_(plan.as<PlanMemoize>()),
         out_(make_batch()),
         passed_slots_(slots_but(memoize_.results)),
         rows_(context(), executor.slot_count(), slots_but(passed_slots_)),

@@ -20,7 +20,7 @@ class Merge final : public Operator {
  public:
   Merge(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        merge_(static_cast<const PlanMerge&>(plan)),
+        merge_(plan.as<PlanMerge>()),
         out_(make_batch()),
         matches_(context(), executor.slot_count(), all_slots(plan)),
         creator_(executor, context(), merge_.nodes, merge_.relationships, true),
@@ -108,7 +108,7 @@ class Merge final : public Operator {
     constexpr uint32_t kRows = 32;
     const PlanNode& right = *merge_.right;
     if (position_ % kRows != 0 || right.op != PlanOp::kExpandInto || right.left->op != PlanOp::kArgument) return;
-    const auto& expand = static_cast<const PlanExpand&>(right);
+    const auto& expand = right.as<PlanExpand>();
     const Column& from = in_->column(expand.from);
     if (from.form() != Column::Form::kNodes) return;
     const auto rows = in_->rows().subspan(position_, std::min(kRows, in_->count() - position_));

@@ -56,7 +56,7 @@ class NodeScan final : public Operator {
  public:
   NodeScan(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        scan_(static_cast<const PlanNodeScan&>(plan)),
+        scan_(plan.as<PlanNodeScan>()),
         out_(make_batch()),
         keep_(slots_but({scan_.node})),
         first_id_(compile_expression(scan_.first_id)),

@@ -8,7 +8,7 @@ namespace {
 class Optional final : public Operator {
  public:
   Optional(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), out_(make_batch()), keep_(slots_but(static_cast<const PlanOptional&>(plan).nulls)) {}
+      : Operator(executor, plan), out_(make_batch()), keep_(slots_but(plan.as<PlanOptional>().nulls)) {}
 
  private:
   void start() override {

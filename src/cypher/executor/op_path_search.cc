@@ -21,7 +21,7 @@ class PathSearchOperator final : public Operator {
  public:
   PathSearchOperator(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        plan_(static_cast<const PlanPathSearch&>(plan)),
+        plan_(plan.as<PlanPathSearch>()),
         out_(make_batch()),
         count_(compile_expression(plan_.count)),
         shared_{frame(out_), &executor, executor.slot_count(), {}, 0},
@@ -125,6 +125,7 @@ class PathSearchOperator final : public Operator {
     const auto rows = in_->rows();
     const uint32_t most = growth_.next();
     const uint64_t before = shared_.work;
+    uint64_t counted = before;
     uint64_t hops = 0;          // in the results, whose lists take memory
     uint32_t first_of_row = 0;  // the results from here on belong to the present input row, if they are held back
     while (position_ < rows.size()) {
@@ -150,8 +151,10 @@ class PathSearchOperator final : public Operator {
         shortcuts_.note_items(items);
         sources_.push_back(rows[position_]);
       }
+      hit(shared_.work - std::exchange(counted, shared_.work) + shortcuts_.take_work());
+      executor_.check_turn();
     }
-    hit(shared_.work - before + shortcuts_.take_work());
+    hit(shared_.work - counted + shortcuts_.take_work());
     out_.append(*in_, sources_, keep_);
     if (plan_.summary == nullptr) return;
     for (Slot slot : results_) out_.column(slot).resize(out_.size);

@@ -17,7 +17,7 @@ class ProcedureCallOperator final : public Operator {
  public:
   ProcedureCallOperator(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        call_(static_cast<const PlanProcedureCall&>(plan)),
+        call_(plan.as<PlanProcedureCall>()),
         out_(make_batch()),
         commits_(commits_batches(executor, plan)) {
     for (const Expr* e : call_.arguments) arguments_.push_back(compile_expression(e));

@@ -18,7 +18,7 @@ class ProjectEndpoints final : public Operator {
  public:
   ProjectEndpoints(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        project_(static_cast<const PlanProjectEndpoints&>(plan)),
+        project_(plan.as<PlanProjectEndpoints>()),
         to_bound_(project_.from == project_.to ? project_.from_bound : project_.to_bound),
         out_(make_batch()),
         types_(project_.types) {

@@ -9,7 +9,7 @@ namespace {
 class Projection final : public Operator {
  public:
   Projection(Executor& executor, const PlanNode& plan) : Operator(executor, plan), portions_(context()) {
-    for (const SlotExpr& item : static_cast<const PlanProjection&>(plan).items) {
+    for (const SlotExpr& item : plan.as<PlanProjection>().items) {
       items_.emplace_back(item.slot, compile_expression(item.expression));
       if (!context().options().brief) note_properties(item.expression);  // brief runs expect no disk waits
     }

@@ -31,7 +31,7 @@ class RelationshipScan final : public Operator {
  public:
   RelationshipScan(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        scan_(static_cast<const PlanRelationshipScan&>(plan)),
+        scan_(plan.as<PlanRelationshipScan>()),
         out_(make_batch()),
         keep_(slots_but({scan_.relationship, scan_.from, scan_.to})),
         rows_(if_available(scan_.relationship), if_available(scan_.from), if_available(scan_.to), scan_.directed),

@@ -12,8 +12,7 @@ namespace {
 class Set final : public Operator {
  public:
   Set(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
-        writer_(executor, context(), static_cast<const PlanSet&>(plan).items, plan.op == PlanOp::kRemove) {}
+      : Operator(executor, plan), writer_(executor, context(), plan.as<PlanSet>().items, plan.op == PlanOp::kRemove) {}
 
  private:
   void start() override {

@@ -24,7 +24,7 @@ class Sort final : public PipelineBreaker {
  public:
   Sort(Executor& executor, const PlanNode& plan)
       : PipelineBreaker(executor, plan),
-        sort_(static_cast<const PlanSort&>(plan)),
+        sort_(plan.as<PlanSort>()),
         limit_expression_(compile_expression(sort_.limit)),
         skip_expression_(compile_expression(sort_.skip)),
         out_(make_batch()),
@@ -48,13 +48,12 @@ class Sort final : public PipelineBreaker {
     limit_ = limit_expression_ == nullptr ? UINT64_MAX : row_count(*limit_expression_, argument_frame(), "LIMIT");
     skip_ = skip_expression_ == nullptr || limit_ == 0 ? 0 : row_count(*skip_expression_, argument_frame(), "SKIP");
     limit_ += skip_;
-    // An OPTIONAL MATCH may return its row without having opened the seek.
-    if (sort_.gave_up != kNoSlot) executor_.locals()[sort_.gave_up] = graph::Value::boolean(false);
     left().open(argument());
     forget_rows();
     if (!reads_morsel()) bound_.form = Column::Form::kUnset;  // the rows of earlier morsels still count
     sorted_ = false;
     unread_ = {};
+    growth_.reset();
   }
 
   void forget_rows() {
@@ -99,7 +98,7 @@ class Sort final : public PipelineBreaker {
   // Returns false at the end of the input. Otherwise unread_ begins with the first row of the next portion.
   bool read_portion() {
     std::vector<graph::Value> last;  // of the rows that have been taken
-    for (;;) {
+    for (size_t tied_rows = 0; !sort_.waits_briefly || tied_rows <= kBatchRows;) {
       if (unread_.empty()) {
         input_ = left().pull();
         if (input_ == nullptr) return false;
@@ -109,17 +108,17 @@ class Sort final : public PipelineBreaker {
       std::vector<graph::Value> keys;
       for (size_t k = 0; k < sort_.ordered_keys; ++k)
         keys.push_back(input_->column(sort_.keys[k].slot).get(rows.back()));
-      const bool is_ordered = sort_.gave_up == kNoSlot || !executor_.locals()[sort_.gave_up].as_boolean();
       const auto comes_before = [&](uint32_t row) { return !has_keys(row, keys); };
-      const auto complete =
-          is_ordered ? static_cast<size_t>(std::ranges::partition_point(rows, comes_before) - rows.begin()) : 0;
-      const bool ends = complete > 0 || (is_ordered && !last.empty() && !has_keys(rows.back(), last));
+      const auto complete = static_cast<size_t>(std::ranges::partition_point(rows, comes_before) - rows.begin());
+      const bool ends = complete > 0 || (!last.empty() && !has_keys(rows.back(), last));
       const size_t taken = ends ? complete : rows.size();
       if (taken > 0) take(*input_, rows.first(taken));
       unread_ = rows.subspan(taken);
       if (ends) return true;
       last = std::move(keys);
+      tied_rows += taken;
     }
+    return true;
   }
 
   bool has_keys(uint32_t row, const std::vector<graph::Value>& keys) const {
@@ -133,7 +132,7 @@ class Sort final : public PipelineBreaker {
     if (unsorted_ && given_ == order_.size()) sort_further_rows();
     if (runs_ != nullptr) return next_merged();
     if (given_ >= order_.size()) return nullptr;
-    const size_t n = std::min<size_t>(kBatchRows, order_.size() - given_);
+    const size_t n = std::min<size_t>(sort_.on_demand ? growth_.next() : kBatchRows, order_.size() - given_);
     out_.clear_all();
     out_.append(buffer_.rows(), std::span(order_).subspan(given_, n), buffer_.kept());
     given_ += n;
@@ -260,9 +259,10 @@ class Sort final : public PipelineBreaker {
   SortBound own_bound_;
   SortBound& bound_ = sort_.shares_bound ? executor_.bound_of(sort_) : own_bound_;
   size_t given_ = 0;
-  bool sorted_ = false;               // all of the input
-  const Batch* input_ = nullptr;      // PartialSort: the last batch
-  std::span<const uint32_t> unread_;  // of input_
+  BatchGrowth growth_{BatchGrowth::kSlow};  // PlanSort::on_demand
+  bool sorted_ = false;                     // all of the input
+  const Batch* input_ = nullptr;            // PartialSort: the last batch
+  std::span<const uint32_t> unread_;        // of input_
 };
 
 }  // namespace

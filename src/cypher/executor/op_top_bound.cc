@@ -52,7 +52,7 @@ class TopBound final : public Operator {
 }  // namespace
 
 OperatorPtr make_top_bound(Executor& executor, const PlanNode& plan) {
-  return std::make_unique<TopBound>(executor, static_cast<const PlanTopBound&>(plan));
+  return std::make_unique<TopBound>(executor, plan.as<PlanTopBound>());
 }
 
 }  // namespace graft::cypher

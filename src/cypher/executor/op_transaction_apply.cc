@@ -22,7 +22,7 @@ class TransactionApply final : public Operator {
  public:
   TransactionApply(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        apply_(static_cast<const PlanTransactionApply&>(plan)),
+        apply_(plan.as<PlanTransactionApply>()),
         batch_size_(compile_expression(apply_.options->batch_size)),
         retry_seconds_(compile_expression(apply_.options->retry_seconds)),
         out_(make_batch()),

@@ -13,7 +13,7 @@ class Unwind final : public Operator {
  public:
   Unwind(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        unwind_(static_cast<const PlanUnwind&>(plan)),
+        unwind_(plan.as<PlanUnwind>()),
         out_(make_batch()),
         keep_(slots_but({unwind_.slot})),
         list_(compile_expression(unwind_.list)) {}

@@ -37,7 +37,9 @@ class Operator {
   Operator& left();
   Operator& right();
   const Argument& argument() const { return argument_; }
-  void drop_right() { right_ = nullptr; }  // created again when it is needed
+  // A dropped input is created again when it is needed.
+  void drop_left() { left_ = nullptr; }
+  void drop_right() { right_ = nullptr; }
   EvaluatorPtr compile_expression(const Expr* expression, std::vector<Slot> locals = {}) const;
   Frame frame(const Batch& batch, uint32_t row = 0) const;
   Frame argument_frame() const { return frame(*argument_.batch, argument_.row); }
@@ -59,15 +61,18 @@ class Operator {
 // How many rows a leaf reads next: few at first, so that a point query or a small LIMIT costs little.
 class BatchGrowth {
  public:
+  // Where each row may start a subquery, a page should not read many more rows than it needs.
+  enum Pace : uint8_t { kFast, kSlow };
+  explicit BatchGrowth(Pace pace = kFast) : pace_(pace) {}
+
   void reset(const Argument& argument = {}) { rows_ = argument.morsel == nullptr ? 16 : kBatchRows; }
   void start_with_one_row() { rows_ = 1; }
   uint32_t next() {
-    uint32_t rows = rows_;
-    rows_ = std::min(rows_ * 4, kBatchRows);
-    return rows;
+    return std::exchange(rows_, std::min(pace_ == kFast ? 4 * rows_ : rows_ + rows_ / 4 + 1, kBatchRows));
   }
 
  private:
+  Pace pace_;
   uint32_t rows_ = 16;
 };
 

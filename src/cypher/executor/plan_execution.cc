@@ -121,7 +121,7 @@ class PlanExecution final : public Execution {
         if (abandoned_work_ > 0)
           description->arguments.emplace_back("AbandonedDbHits", Value::integer(abandoned_work_));
       }
-      const GraphPart* const part = node.op == PlanOp::kUse ? static_cast<const PlanGraphPart&>(node).part : nullptr;
+      const GraphPart* const part = node.op == PlanOp::kUse ? node.as<PlanGraphPart>().part : nullptr;
       const uint64_t hidden_hits =
           part == nullptr ? 0 : describe_part(executor.context(), *part, &next_id, description);
       if (!executor.profiling()) return;
@@ -152,7 +152,7 @@ class PlanExecution final : public Execution {
 
   void find_columns() {
     if (executor_.plan().root->op == PlanOp::kProduceResults)
-      columns_ = &static_cast<const PlanResults*>(executor_.plan().root)->columns;
+      columns_ = &executor_.plan().root->as<PlanResults>().columns;
   }
 
   uint64_t review_plan() {
@@ -192,7 +192,11 @@ class PlanExecution final : public Execution {
   }
 
   Result<RowBatch> guarded_rows(size_t max_rows, bool* done) {
-    return guarded([&]() -> Result<RowBatch> { return rows_of_best_plan(max_rows, done); });
+    return guarded([&]() -> Result<RowBatch> {
+      RowBatch out = rows_of_best_plan(max_rows, done);
+      executor_.hold_reads();
+      return out;
+    });
   }
 
   // Building an error may fail for lack of memory too, and no exception may leave the fiber.

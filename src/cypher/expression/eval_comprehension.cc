@@ -5,7 +5,9 @@
 
 #include "cypher/expression/accumulator.h"
 #include "cypher/expression/evaluators.h"
+#include "cypher/expression/repeated_search.h"
 #include "cypher/functions/operators.h"
+#include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
 
@@ -127,6 +129,49 @@ class QuantifierTest final : public Evaluator {
   EvaluatorPtr list_, predicate_;
 };
 
+// any(x IN a WHERE x IN b) and none(), where b is a stored list. The answer is the same with the lists exchanged, and a
+// long list that stays the same from row to row is searched by its hash table.
+class ListOverlap final : public Evaluator {
+ public:
+  static bool covers(const Expr& e) {
+    if ((e.kind != ExprKind::kAny && e.kind != ExprKind::kNone) || e.children[1]->kind != ExprKind::kIn) return false;
+    const Expr &item = *e.children[1]->children[0], &list = *e.children[1]->children[1];
+    const bool is_given = is_one_of(e.children[0], {ExprKind::kParameter, ExprKind::kLiteral, ExprKind::kVariable});
+    return is_given && item.kind == ExprKind::kVariable && item.slot == e.slot && list.kind == ExprKind::kProperty &&
+           is_property_chain(&list) && !may_read(list, e.slot);
+  }
+
+  ListOverlap(Compiler& compiler, const Expr& e)
+      : wants_overlap_(e.kind == ExprKind::kAny),
+        given_(compiler.compile(*e.children[0])),
+        stored_(compiler.compile(*e.children[1]->children[1])),
+        as_written_(compiler, e),
+        search_(compiler.context()) {}
+
+  Value eval(const Frame& frame) override {
+    const Value given = given_->eval(frame);
+    if (given.type() != ValueType::kList || given.list_size() <= 1) return as_written_.eval(frame);
+    const Value stored = stored_->eval(frame);
+    if (stored.type() != ValueType::kList) return as_written_.eval(frame);
+    const bool exchanges = stored.list_size() < given.list_size();
+    const Value &items = exchanges ? stored : given, &list = exchanges ? given : stored;
+    bool is_unknown = false;
+    for (size_t i = 0, size = items.list_size(); i < size; ++i) {
+      frame.context.tick();
+      const int found = truth(search_.contains(items.list_item(i), list));
+      if (found == 1) return Value::boolean(wants_overlap_);
+      is_unknown |= found != 0;
+    }
+    return is_unknown ? Value() : Value::boolean(!wants_overlap_);
+  }
+
+ private:
+  const bool wants_overlap_;
+  EvaluatorPtr given_, stored_;
+  QuantifierTest as_written_;
+  ListSearch search_;
+};
+
 class Reduce final : public Evaluator {
  public:
   Reduce(Compiler& compiler, const Expr& e)
@@ -238,7 +283,10 @@ EvaluatorPtr make_comprehension(Compiler& compiler, const Expr& e) {
     case ExprKind::kReduce:
       if (e.children.size() > 3) return std::make_unique<AllReduce>(compiler, e);
       return std::make_unique<Reduce>(compiler, e);
-    default: return std::make_unique<QuantifierTest>(compiler, e);
+    default:
+      if (ListOverlap::covers(e) && !compiler.context().options().row_by_row)
+        return std::make_unique<ListOverlap>(compiler, e);
+      return std::make_unique<QuantifierTest>(compiler, e);
   }
 }
 

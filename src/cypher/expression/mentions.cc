@@ -43,49 +43,49 @@ void collect_projection(const ProjectionClause& c, Mentions* out) {
 void collect_clause(const Clause* clause, Mentions* out) {
   switch (clause->kind) {
     case ClauseKind::kMatch: {
-      const auto& c = static_cast<const MatchClause&>(*clause);
+      const auto& c = clause->as<MatchClause>();
       for (const PathPattern* path : c.patterns) collect_mentions(path, out);
       return collect_mentions(c.where, out);
     }
-    case ClauseKind::kUnwind: return collect_mentions(static_cast<const UnwindClause&>(*clause).list, out);
+    case ClauseKind::kUnwind: return collect_mentions(clause->as<UnwindClause>().list, out);
     case ClauseKind::kWith:
-    case ClauseKind::kReturn: return collect_projection(static_cast<const ProjectionClause&>(*clause), out);
+    case ClauseKind::kReturn: return collect_projection(clause->as<ProjectionClause>(), out);
     case ClauseKind::kCreate:
     case ClauseKind::kInsert:
-      for (const PathPattern* path : static_cast<const CreateClause&>(*clause).patterns) collect_mentions(path, out);
+      for (const PathPattern* path : clause->as<CreateClause>().patterns) collect_mentions(path, out);
       return;
     case ClauseKind::kMerge: {
-      const auto& c = static_cast<const MergeClause&>(*clause);
+      const auto& c = clause->as<MergeClause>();
       collect_mentions(c.pattern, out);
       collect_items(c.on_create, out);
       return collect_items(c.on_match, out);
     }
-    case ClauseKind::kSet: return collect_items(static_cast<const SetClause&>(*clause).items, out);
-    case ClauseKind::kRemove: return collect_items(static_cast<const RemoveClause&>(*clause).items, out);
+    case ClauseKind::kSet: return collect_items(clause->as<SetClause>().items, out);
+    case ClauseKind::kRemove: return collect_items(clause->as<RemoveClause>().items, out);
     case ClauseKind::kDelete:
-      for (const Expr* e : static_cast<const DeleteClause&>(*clause).expressions) collect_mentions(e, out);
+      for (const Expr* e : clause->as<DeleteClause>().expressions) collect_mentions(e, out);
       return;
     case ClauseKind::kForeach: {
-      const auto& c = static_cast<const ForeachClause&>(*clause);
+      const auto& c = clause->as<ForeachClause>();
       collect_mentions(c.list, out);
       for (const Clause* body : c.body) collect_clause(body, out);
       return;
     }
     case ClauseKind::kCallProcedure: {
-      const auto& c = static_cast<const CallProcedureClause&>(*clause);
+      const auto& c = clause->as<CallProcedureClause>();
       if (c.search != nullptr) collect_mentions(c.search->where, out);
       for (const Expr* e : c.arguments) collect_mentions(e, out);
       return collect_mentions(c.where, out);
     }
     case ClauseKind::kCallSubquery: {
-      const auto& c = static_cast<const CallSubqueryClause&>(*clause);
+      const auto& c = clause->as<CallSubqueryClause>();
       for (const Expr* e : c.imports) collect_mentions(e, out);
       return collect_mentions(c.query, out);
     }
     case ClauseKind::kPart:
-      for (const Expr* e : static_cast<const PartClause&>(*clause).arguments) collect_mentions(e, out);
+      for (const Expr* e : clause->as<PartClause>().arguments) collect_mentions(e, out);
       return;
-    case ClauseKind::kLoadCsv: return collect_mentions(static_cast<const LoadCsvClause&>(*clause).url, out);
+    case ClauseKind::kLoadCsv: return collect_mentions(clause->as<LoadCsvClause>().url, out);
     case ClauseKind::kShow:  // never inside an expression
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "cypher/parser/downcast.h"
 #include "cypher/parser/plan_link.h"
 #include "cypher/parser/position.h"
 #include "graph/catalog/catalog.h"
@@ -307,7 +308,7 @@ enum class ClauseKind : uint8_t {
   kFinish,
   kPart,  // made by the analysis
 };
-struct Clause {
+struct Clause : CheckedDowncast {
   ClauseKind kind;
   Position position;
   explicit Clause(ClauseKind k) : kind(k) {}
@@ -544,7 +545,7 @@ enum class CommandKind : uint8_t {
   kAccess,    // parser/access_command.h
   kDatabase,  // parser/database_command.h
 };
-struct Command {
+struct Command : CheckedDowncast {
   CommandKind kind;
   Position position;
   explicit Command(CommandKind k) : kind(k) {}

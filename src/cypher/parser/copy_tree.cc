@@ -47,7 +47,7 @@ class TreeCopier {
 
   template <class Derived, class Base>
   Derived* copy_as(const Base* original) {
-    return copy(static_cast<const Derived*>(original));
+    return copy(&original->template as<Derived>());
   }
 
  private:
@@ -65,7 +65,9 @@ class TreeCopier {
   }
 
   void redirect(Expr& e) {
-    GRAFT_CHECK(e.plan == nullptr && e.shared_with == nullptr);  // only the planner sets these, in its own copy
+    GRAFT_CHECK(e.plan == nullptr);  // only the planner sets it, in its own copy
+    e.shared_with = nullptr;
+    e.keeps_results = false;
     for (Expr*& child : e.children) {
       if (child != nullptr && !is_immutable(*child, e)) redirect(child);
     }

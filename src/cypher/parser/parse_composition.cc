@@ -80,7 +80,7 @@ void Parser::clauses(SingleQuery* part) {
   }
   if (all.empty()) unexpected();
   if (all[0]->kind != ClauseKind::kUse) return;
-  auto* use = static_cast<UseClause*>(all[0]);
+  auto* use = &all[0]->as<UseClause>();
   use->text_before = text_of_tokens(first, use_begin);
   use->text_after = text_of_tokens(use_end, next_);
   use->end_offset = here().offset;

@@ -11,10 +11,10 @@ struct Parsed {
   explicit Parsed(std::string_view text) : statement(parse(text, &arena)) {}
   template <class T>
   const T& clause(size_t i) const {
-    return static_cast<const T&>(*statement.query->parts[0]->clauses[i]);
+    return statement.query->parts[0]->clauses[i]->template as<T>();
   }
   const Expr& item(size_t i = 0) const {
-    return *static_cast<const ProjectionClause&>(*statement.query->parts[0]->clauses.back()).items[i].expression;
+    return *statement.query->parts[0]->clauses.back()->as<ProjectionClause>().items[i].expression;
   }
 };
 

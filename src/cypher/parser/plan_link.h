@@ -23,11 +23,6 @@ class PlanLink {
     return node_;
   }
   PlanNode& operator*() const { return *operator->(); }
-  // For static_cast to the operator's own type.
-  template <class Derived>
-  explicit operator Derived*() const {
-    return static_cast<Derived*>(operator->());
-  }
 
  private:
   PlanNode* node_ = nullptr;

@@ -149,10 +149,7 @@ class PartRun {
 class UseOperator final : public Operator {
  public:
   UseOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
-        use_(static_cast<const PlanGraphPart&>(plan)),
-        out_(make_batch()),
-        keep_(slots_but(use_.slots)) {
+      : Operator(executor, plan), use_(plan.as<PlanGraphPart>()), out_(make_batch()), keep_(slots_but(use_.slots)) {
     for (const Expr* e : use_.arguments) arguments_.push_back(compile_expression(e));
   }
 

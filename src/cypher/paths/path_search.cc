@@ -119,9 +119,9 @@ void PathSearch::start_between(graph::NodeId to) {
   if (!meeting) {
     phase_ = Phase::kDone;
   } else if (selection_.kind == PathSelection::kAll) {
-    // Short paths need far less search than the longest ones, so two rounds that list only short paths may suffice.
+    // Short paths need far less search than the longest ones, so a few rounds that list only short paths may suffice.
     const uint64_t shortest = std::max(meeting->length, min_length_), longest = std::max(shortest, least_listed_);
-    const bool is_last_round = !selection_.short_first || longest > shortest + 1;
+    const bool is_last_round = !selection_.short_first || longest > shortest + 3;
     most_listed_ = is_last_round ? max_length_ : std::min(longest, max_length_);
     back_.start({to, from_, &distances_, kUnbounded, most_listed_});
     source_ = &back_;

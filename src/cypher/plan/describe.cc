@@ -147,35 +147,32 @@ std::string Describer::index_operator(const PlanIndexSeek& n) {
 
 std::string Describer::operator_name(const PlanNode& node) {
   switch (node.op) {
-    case PlanOp::kNodeByIdSeek:
-      return static_cast<const PlanIdSeek&>(node).element_id ? "NodeByElementIdSeek" : "NodeByIdSeek";
+    case PlanOp::kNodeByIdSeek: return node.as<PlanIdSeek>().element_id ? "NodeByElementIdSeek" : "NodeByIdSeek";
     case PlanOp::kNodeIndexSeek:
     case PlanOp::kNodeIndexScan:
-    case PlanOp::kRelationshipIndexSeek: return index_operator(static_cast<const PlanIndexSeek&>(node));
+    case PlanOp::kRelationshipIndexSeek: return index_operator(node.as<PlanIndexSeek>());
     case PlanOp::kRelationshipScan: {
-      const auto& scan = static_cast<const PlanRelationshipScan&>(node);
+      const auto& scan = node.as<PlanRelationshipScan>();
       return std::string(scan.directed ? "Directed" : "Undirected") +
              (scan.types.empty() ? "AllRelationshipsScan" : "RelationshipTypeScan");
     }
     case PlanOp::kRelationshipByIdSeek:
-      return static_cast<const PlanIdSeek&>(node).directed ? "DirectedRelationshipByIdSeek"
-                                                           : "UndirectedRelationshipByIdSeek";
+      return node.as<PlanIdSeek>().directed ? "DirectedRelationshipByIdSeek" : "UndirectedRelationshipByIdSeek";
     case PlanOp::kSchemaCommand:
-      return static_cast<const PlanSchemaCommand&>(node).command->kind >= CommandKind::kAccess ? "AdministrationCommand"
-                                                                                               : "SchemaCommand";
+      return node.as<PlanSchemaCommand>().command->kind >= CommandKind::kAccess ? "AdministrationCommand"
+                                                                                : "SchemaCommand";
     case PlanOp::kProcedureCall:
-      return static_cast<const PlanProcedureCall&>(node).search != nullptr ? "FilteredSearch" : "ProcedureCall";
+      return node.as<PlanProcedureCall>().search != nullptr ? "FilteredSearch" : "ProcedureCall";
     case PlanOp::kMemoize: return node.right == nullptr ? "Memoize" : "SubqueryJoin";
-    case PlanOp::kPathSearch: return path_operator(static_cast<const PlanPathSearch&>(node));
+    case PlanOp::kPathSearch: return path_operator(node.as<PlanPathSearch>());
     case PlanOp::kSetProperties:
-    case PlanOp::kRemove: return set_operator(static_cast<const PlanSet&>(node));
-    case PlanOp::kDelete: return static_cast<const PlanDelete&>(node).detach ? "DetachDelete" : "Delete";
-    case PlanOp::kSemiApply: return static_cast<const PlanApply&>(node).joined ? "SemiJoin" : "SemiApply";
-    case PlanOp::kAntiSemiApply: return static_cast<const PlanApply&>(node).joined ? "AntiSemiJoin" : "AntiSemiApply";
-    case PlanOp::kForeach: return static_cast<const PlanForeach&>(node).list == nullptr ? "SubqueryForeach" : "Foreach";
+    case PlanOp::kRemove: return set_operator(node.as<PlanSet>());
+    case PlanOp::kDelete: return node.as<PlanDelete>().detach ? "DetachDelete" : "Delete";
+    case PlanOp::kSemiApply: return node.as<PlanApply>().joined ? "SemiJoin" : "SemiApply";
+    case PlanOp::kAntiSemiApply: return node.as<PlanApply>().joined ? "AntiSemiJoin" : "AntiSemiApply";
+    case PlanOp::kForeach: return node.as<PlanForeach>().list == nullptr ? "SubqueryForeach" : "Foreach";
     case PlanOp::kTransactionApply:
-      return static_cast<const PlanTransactionApply&>(node).unit ? "TransactionForeach" : "TransactionApply";
-    case PlanOp::kUnion: return static_cast<const PlanUnion&>(node).fallback_of != nullptr ? "Fallback" : "Union";
+      return node.as<PlanTransactionApply>().unit ? "TransactionForeach" : "TransactionApply";
     default: return std::string(traits_of(node.op).name);
   }
 }
@@ -226,7 +223,7 @@ std::string Describer::index_details(const PlanIndexSeek& n) const {
     text += n.index_kind == graph::IndexKind::kItems ? "item" : n.properties[i].name + inner;
     switch (key.kind) {
       case SeekKind::kEqual: text += " = " + text_of(*key.lower); break;
-      case SeekKind::kIn: text += " IN " + text_of(*key.lower); break;
+      case SeekKind::kIn: text += (key.needs_all_values ? " = rarest of " : " IN ") + text_of(*key.lower); break;
       case SeekKind::kPrefix: text += " STARTS WITH " + text_of(*key.lower); break;
       case SeekKind::kContains: text += " CONTAINS " + text_of(*key.lower); break;
       case SeekKind::kEndsWith: text += " ENDS WITH " + text_of(*key.lower); break;
@@ -337,14 +334,14 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kAllNodesScan:
     case PlanOp::kNodeByLabelScan:
     case PlanOp::kUnionNodeByLabelsScan: {
-      const auto& n = static_cast<const PlanNodeScan&>(node);
+      const auto& n = node.as<PlanNodeScan>();
       return n.labels.empty() ? name(n.node) : name(n.node) + ":" + names(n.labels);
     }
     case PlanOp::kNodeIndexSeek:
     case PlanOp::kNodeIndexScan:
-    case PlanOp::kRelationshipIndexSeek: return index_details(static_cast<const PlanIndexSeek&>(node));
+    case PlanOp::kRelationshipIndexSeek: return index_details(node.as<PlanIndexSeek>());
     case PlanOp::kRelationshipScan: {
-      const auto& n = static_cast<const PlanRelationshipScan&>(node);
+      const auto& n = node.as<PlanRelationshipScan>();
       return step(n.from, n.relationship, n.types, n.directed ? graph::Direction::kOutgoing : graph::Direction::kBoth,
                   n.to, "");
     }
@@ -352,72 +349,66 @@ std::string Describer::details(const PlanNode& node) const {
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto: {
-      const auto& n = static_cast<const PlanExpand&>(node);
+      const auto& n = node.as<PlanExpand>();
       return step(n.from, n.relationship, n.types, n.direction, n.to, "") + (n.distinct ? " distinct" : "");
     }
-    case PlanOp::kPathSearch: return path_details(static_cast<const PlanPathSearch&>(node));
-    case PlanOp::kFilter: return texts(static_cast<const PlanFilter&>(node).predicates, " AND ");
-    case PlanOp::kProjection: return items(static_cast<const PlanProjection&>(node).items);
+    case PlanOp::kPathSearch: return path_details(node.as<PlanPathSearch>());
+    case PlanOp::kFilter: return texts(node.as<PlanFilter>().predicates, " AND ");
+    case PlanOp::kProjection: return items(node.as<PlanProjection>().items);
     case PlanOp::kEagerAggregation: {
-      const auto& n = static_cast<const PlanAggregation&>(node);
+      const auto& n = node.as<PlanAggregation>();
       std::string keys = items(n.grouping), values = items(n.aggregations);
       return keys.empty() || values.empty() ? keys + values : keys + ", " + values;
     }
-    case PlanOp::kDistinct: return items(static_cast<const PlanDistinct&>(node).grouping);
+    case PlanOp::kDistinct: return items(node.as<PlanDistinct>().grouping);
     case PlanOp::kSort:
     case PlanOp::kPartialSort:
     case PlanOp::kTop: {
-      const auto& n = static_cast<const PlanSort&>(node);
+      const auto& n = node.as<PlanSort>();
       std::string text;
       for (const SortKey& k : n.keys)
         text += (text.empty() ? "" : ", ") + name(k.slot) + (k.descending ? " DESC" : " ASC");
       return n.limit != nullptr ? text + " LIMIT " + limit_text(*n.limit, n.skip) : text;
     }
-    case PlanOp::kTopBound: return text_of(*static_cast<const PlanTopBound&>(node).key);
+    case PlanOp::kTopBound: return text_of(*node.as<PlanTopBound>().key);
     case PlanOp::kMemoize: {
-      const auto& n = static_cast<const PlanMemoize&>(node);
+      const auto& n = node.as<PlanMemoize>();
       std::string text = n.right == nullptr ? "once" : "on " + name(n.join_node) + ", once";
       for (const Slot key : n.keys) text += (key == n.keys[0] ? " for each " : ", ") + name(key);
       return text;
     }
-    case PlanOp::kSkip: return text_of(*static_cast<const PlanLimit&>(node).count);
+    case PlanOp::kSkip: return text_of(*node.as<PlanLimit>().count);
     case PlanOp::kLimit:
-    case PlanOp::kLimitWithTies:
-      return limit_text(*static_cast<const PlanLimit&>(node).count, static_cast<const PlanLimit&>(node).skip);
-    case PlanOp::kUnwind:
-      return text_of(*static_cast<const PlanUnwind&>(node).list) + " AS " +
-             name(static_cast<const PlanUnwind&>(node).slot);
-    case PlanOp::kEager: return static_cast<const PlanEager&>(node).reason;
+    case PlanOp::kLimitWithTies: return limit_text(*node.as<PlanLimit>().count, node.as<PlanLimit>().skip);
+    case PlanOp::kUnwind: return text_of(*node.as<PlanUnwind>().list) + " AS " + name(node.as<PlanUnwind>().slot);
+    case PlanOp::kEager: return node.as<PlanEager>().reason;
     case PlanOp::kNodeCountFromCountStore:
-    case PlanOp::kRelationshipCountFromCountStore: return count_details(static_cast<const PlanCountStore&>(node));
+    case PlanOp::kRelationshipCountFromCountStore: return count_details(node.as<PlanCountStore>());
     case PlanOp::kNodeByIdSeek: {
-      const auto& n = static_cast<const PlanIdSeek&>(node);
+      const auto& n = node.as<PlanIdSeek>();
       if (n.entities) return name(n.entity) + (n.many ? " IN " : " = ") + text_of(*n.ids);
       return name(n.entity) + " WHERE " + (n.element_id ? "elementId(" : "id(") + name(n.entity) +
              (n.many ? ") IN " : ") = ") + text_of(*n.ids);
     }
-    case PlanOp::kUse: return static_cast<const PlanGraphPart&>(node).part->reference;
+    case PlanOp::kUse: return node.as<PlanGraphPart>().part->reference;
     case PlanOp::kProcedureCall:
-      return static_cast<const PlanProcedureCall&>(node).name + "(" +
-             texts(static_cast<const PlanProcedureCall&>(node).arguments, ", ") + ")";
+      return node.as<PlanProcedureCall>().name + "(" + texts(node.as<PlanProcedureCall>().arguments, ", ") + ")";
     case PlanOp::kProduceResults: {
       std::string text;
-      for (const auto& column : static_cast<const PlanResults&>(node).columns)
-        text += (text.empty() ? "" : ", ") + column.first;
+      for (const auto& column : node.as<PlanResults>().columns) text += (text.empty() ? "" : ", ") + column.first;
       return text;
     }
     case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply:
-      return static_cast<const PlanApply&>(node).joined ? name(static_cast<const PlanApply&>(node).key) : "";
-    case PlanOp::kMultiwayJoin: return multiway_details(static_cast<const PlanMultiwayJoin&>(node));
+    case PlanOp::kAntiSemiApply: return node.as<PlanApply>().joined ? name(node.as<PlanApply>().key) : "";
+    case PlanOp::kMultiwayJoin: return multiway_details(node.as<PlanMultiwayJoin>());
     case PlanOp::kValueHashJoin: {
-      const auto& n = static_cast<const PlanHashJoin&>(node);
+      const auto& n = node.as<PlanHashJoin>();
       const char* const counted = n.weight == kNoSlot ? "" : n.keeps_left_order ? ", count(right)" : ", count(left)";
       return text_of(*n.left_key) + " = " + text_of(*n.right_key) + counted;
     }
     case PlanOp::kNodeHashJoin: {
       std::string text;
-      for (Slot s : static_cast<const PlanHashJoin&>(node).nodes) text += (text.empty() ? "" : ", ") + name(s);
+      for (Slot s : node.as<PlanHashJoin>().nodes) text += (text.empty() ? "" : ", ") + name(s);
       return text;
     }
     default: return "";

@@ -14,4 +14,8 @@ bool has_deterministic_expressions(const PlanNode& node);
 // The plan only reads, and all its expressions are deterministic.
 bool is_deterministic(const PlanNode& plan);
 
+// Whether a page may end without evaluating this for all rows. What is random or meant to fail has to see them all.
+bool may_skip_rows(const Expr& e);
+bool may_skip_rows(const PlanNode& plan);
+
 }  // namespace graft::cypher

@@ -68,7 +68,7 @@ bool may_fail(const Expr& predicate, const std::vector<SlotInfo>& slots) {
 
 const Expr* recheck_of(const PlanNode& node) {
   if (node.op != PlanOp::kFilter) return nullptr;
-  const std::vector<Expr*>& predicates = static_cast<const PlanFilter&>(node).predicates;
+  const std::vector<Expr*>& predicates = node.as<PlanFilter>().predicates;
   return predicates.size() == 1 && predicates[0]->kind == ExprKind::kRecheck ? predicates[0] : nullptr;
 }
 

@@ -99,7 +99,7 @@ static const GraphAccess& any_access() {
 const GraphAccess& GraphAccess::with_procedures() const { return calls_procedure ? any_access() : *this; }
 
 bool is_row_procedure(const PlanNode& op) {
-  return op.op == PlanOp::kProcedureCall && is_row_procedure(*static_cast<const PlanProcedureCall&>(op).procedure);
+  return op.op == PlanOp::kProcedureCall && is_row_procedure(*op.as<PlanProcedureCall>().procedure);
 }
 
 bool is_row_procedure(const ProcedureInfo& procedure) {
@@ -276,67 +276,60 @@ void AccessReader::Collector::tree(const PlanNode* plan) {
 
 // ---- Operators ----------------------------------------------------------------------------------------------------
 
-namespace {
-
-template <class T>
-const T& node_as(const PlanNode& op) {
-  return static_cast<const T&>(op);
-}
-
-}  // namespace
+namespace {}  // namespace
 
 void AccessReader::Collector::operation(const PlanNode& op) {
   each_expression(op, [&](const Expr* e) { expression(e); });
   if (op.lookup != nullptr) lookup(*op.lookup);
   switch (op.op) {
-    case PlanOp::kAllNodesScan: reads(node_as<PlanNodeScan>(op).node).all_nodes = true; return;
+    case PlanOp::kAllNodesScan: reads(op.as<PlanNodeScan>().node).all_nodes = true; return;
     case PlanOp::kNodeByLabelScan:
     case PlanOp::kUnionNodeByLabelsScan:
-      return reads(node_as<PlanNodeScan>(op).node).found.add(node_as<PlanNodeScan>(op).labels);
+      return reads(op.as<PlanNodeScan>().node).found.add(op.as<PlanNodeScan>().labels);
     case PlanOp::kNodeByIdSeek:
-    case PlanOp::kRelationshipByIdSeek: reads(node_as<PlanIdSeek>(op).entity).existence = true; return;
+    case PlanOp::kRelationshipByIdSeek: reads(op.as<PlanIdSeek>().entity).existence = true; return;
     case PlanOp::kNodeIndexSeek:
     case PlanOp::kNodeIndexScan:
-    case PlanOp::kRelationshipIndexSeek: return index_seek(node_as<PlanIndexSeek>(op));
+    case PlanOp::kRelationshipIndexSeek: return index_seek(op.as<PlanIndexSeek>());
     case PlanOp::kRelationshipScan:
-      return types(node_as<PlanRelationshipScan>(op).types, &reads(node_as<PlanRelationshipScan>(op).relationship));
+      return types(op.as<PlanRelationshipScan>().types, &reads(op.as<PlanRelationshipScan>().relationship));
     case PlanOp::kNodeCountFromCountStore:
-    case PlanOp::kRelationshipCountFromCountStore: return counts(node_as<PlanCountStore>(op));
+    case PlanOp::kRelationshipCountFromCountStore: return counts(op.as<PlanCountStore>());
     case PlanOp::kExpandAll:
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto: return types(node_as<PlanExpand>(op).types, &out_.other.reads);
+    case PlanOp::kOptionalExpandInto: return types(op.as<PlanExpand>().types, &out_.other.reads);
     case PlanOp::kPathSearch:
-      for (const PathSegment& segment : node_as<PlanPathSearch>(op).pattern.segments) {
+      for (const PathSegment& segment : op.as<PlanPathSearch>().pattern.segments) {
         for (const PathStep& each : segment.steps) types(each.types, &out_.other.reads);
       }
       return;
     case PlanOp::kProjectEndpoints: {
-      const auto& ends = node_as<PlanProjectEndpoints>(op);
+      const auto& ends = op.as<PlanProjectEndpoints>();
       out_.other.reads.existence = true;
       out_.other.reads.all_nodes |= ends.min == 0 && !ends.from_bound;  // an empty list fits any node
       return;
     }
     case PlanOp::kMultiwayJoin:
-      for (const MultiwayStep& each : node_as<PlanMultiwayJoin>(op).steps) step(each);
-      for (const auto& branches : node_as<PlanMultiwayJoin>(op).branches) {
+      for (const MultiwayStep& each : op.as<PlanMultiwayJoin>().steps) step(each);
+      for (const auto& branches : op.as<PlanMultiwayJoin>().branches) {
         for (const CountedBranch& each : branches) branch(each);
       }
       return;
-    case PlanOp::kProduceResults: return results(node_as<PlanResults>(op));
-    case PlanOp::kProcedureCall: return procedure(node_as<PlanProcedureCall>(op));
+    case PlanOp::kProduceResults: return results(op.as<PlanResults>());
+    case PlanOp::kProcedureCall: return procedure(op.as<PlanProcedureCall>());
     case PlanOp::kUse:
-      if (node_as<PlanGraphPart>(op).part->graph.moment.empty()) read_anything();  // no write changes the past
+      if (op.as<PlanGraphPart>().part->graph.moment.empty()) read_anything();  // no write changes the past
       return;
-    case PlanOp::kCreate: return created(node_as<PlanCreate>(op).nodes, node_as<PlanCreate>(op).relationships);
+    case PlanOp::kCreate: return created(op.as<PlanCreate>().nodes, op.as<PlanCreate>().relationships);
     case PlanOp::kMerge:
-      created(node_as<PlanMerge>(op).nodes, node_as<PlanMerge>(op).relationships);
-      set(node_as<PlanMerge>(op).on_create, created_slots(node_as<PlanMerge>(op)));
-      return set(node_as<PlanMerge>(op).on_match);
+      created(op.as<PlanMerge>().nodes, op.as<PlanMerge>().relationships);
+      set(op.as<PlanMerge>().on_create, created_slots(op.as<PlanMerge>()));
+      return set(op.as<PlanMerge>().on_match);
     case PlanOp::kSetProperties:
-    case PlanOp::kRemove: return set(node_as<PlanSet>(op).items);
+    case PlanOp::kRemove: return set(op.as<PlanSet>().items);
     case PlanOp::kDelete:
-      for (const Expr* e : node_as<PlanDelete>(op).expressions) deleted(e, node_as<PlanDelete>(op).detach);
+      for (const Expr* e : op.as<PlanDelete>().expressions) deleted(e, op.as<PlanDelete>().detach);
       return;
     default: return;
   }
@@ -498,17 +491,17 @@ void AccessReader::note_values(const PlanNode& op) {
   };
   switch (op.op) {
     case PlanOp::kLoadCsv: {
-      const auto& load = node_as<PlanLoadCsv>(op);
+      const auto& load = op.as<PlanLoadCsv>();
       evident_maps_.insert(load.slot);
       values_.insert({load.slot, load.line_slot, load.file_slot});
       return;
     }
-    case PlanOp::kTransactionApply: values_.insert(node_as<PlanTransactionApply>(op).options->report_slot); return;
-    case PlanOp::kUnwind: return note({{node_as<PlanUnwind>(op).slot, node_as<PlanUnwind>(op).list}});
-    case PlanOp::kProjection: return note(node_as<PlanProjection>(op).items);
+    case PlanOp::kTransactionApply: values_.insert(op.as<PlanTransactionApply>().options->report_slot); return;
+    case PlanOp::kUnwind: return note({{op.as<PlanUnwind>().slot, op.as<PlanUnwind>().list}});
+    case PlanOp::kProjection: return note(op.as<PlanProjection>().items);
     case PlanOp::kEagerAggregation:
-      note(node_as<PlanAggregation>(op).grouping);
-      return note(node_as<PlanAggregation>(op).aggregations);
+      note(op.as<PlanAggregation>().grouping);
+      return note(op.as<PlanAggregation>().aggregations);
     default: return;
   }
 }

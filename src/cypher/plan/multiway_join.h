@@ -64,7 +64,7 @@ inline const MultiwayEdge* plain_degree(const Expr& e) {
   if (e.kind != ExprKind::kCountSubquery || e.plan->op != PlanOp::kMultiwayJoin ||
       e.plan->left->op != PlanOp::kArgument)
     return nullptr;
-  const auto& join = static_cast<const PlanMultiwayJoin&>(*e.plan);
+  const auto& join = e.plan->as<PlanMultiwayJoin>();
   if (!join.steps.empty() || join.branches[0].size() != 1 || !join.branches[0][0].children.empty()) return nullptr;
   const MultiwayStep& step = join.branches[0][0].step;
   const bool plain = step.edges.size() == 1 && step.labels.empty() && step.predicates.empty() && step.differs.empty() &&

@@ -4,10 +4,9 @@ namespace graft::cypher {
 namespace {
 
 bool is_ordered_leaf(const PlanNode& n) {
-  if (n.op == PlanOp::kAllNodesScan || n.op == PlanOp::kNodeByLabelScan)
-    return static_cast<const PlanNodeScan&>(n).ordered;
+  if (n.op == PlanOp::kAllNodesScan || n.op == PlanOp::kNodeByLabelScan) return n.as<PlanNodeScan>().ordered;
   return (n.op == PlanOp::kNodeIndexSeek || n.op == PlanOp::kNodeIndexScan || n.op == PlanOp::kRelationshipIndexSeek) &&
-         static_cast<const PlanIndexSeek&>(n).ordered;
+         n.as<PlanIndexSeek>().ordered;
 }
 
 }  // namespace
@@ -75,6 +74,7 @@ OperatorTraits traits_of(PlanOp op) {
     case PlanOp::kValueHashJoin: return {"ValueHashJoin", kJoins};
     case PlanOp::kMemoize: return {"", kNarrows | kMapsRows | kIndependent};
     case PlanOp::kUnion: return {"Union", kNarrows | kIndependent};
+    case PlanOp::kFallback: return {"Fallback", kNarrows | kMapsRows | kIndependent};
   }
   return {};
 }

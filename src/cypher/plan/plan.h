@@ -88,6 +88,7 @@ enum class PlanOp : uint8_t {
   kNodeHashJoin,
   kValueHashJoin,
   kUnion,
+  kFallback,
   kMemoize,  // the right child is optional
 };
 // The operators are listed by the number of their children.
@@ -95,7 +96,7 @@ inline constexpr PlanOp kFirstUnaryOp = PlanOp::kExpandAll, kFirstBinaryOp = Pla
 
 struct KeyLookup;  // key_lookup.h
 
-struct PlanNode {
+struct PlanNode : CheckedDowncast {
   PlanOp op;
   PlanLink left, right;
   double estimated_rows = 0;
@@ -129,19 +130,13 @@ struct PlanNodeScan
 };
 // Where, in the ascending order of a seek, the matches belong that its index lacks because they lack a property.
 enum class Unindexed : uint8_t { kNone, kLast, kAnywhere };
-// Of a seek that was chosen for its order, or whose key defers its errors. It gives up when it has read its budget,
-// when it comes to where unindexed matches may belong, or if such a key fails. A PlanUnion above then finds the
-// remaining rows by another plan.
-struct SeekFallback {
-  static constexpr uint64_t kNoBudget = UINT64_MAX;
-  Slot gave_up = kNoSlot;  // a boolean among the executor's local variables. kNoSlot: the seek never gives up
-  uint64_t budget = 0;     // entries
-  Unindexed unindexed = Unindexed::kNone;
-};
 struct PlanSeek : PlanNode {  // by id or in an index
   explicit PlanSeek(PlanOp o) : PlanNode(o) {}
   Slot entity = kNoSlot;
-  SeekFallback fallback;
+  // Below a PlanFallback, the seek gives up if a key fails that defers its errors, or when it comes to where unindexed
+  // matches may belong. It then sets this boolean among the executor's local variables. kNoSlot: it never gives up.
+  Slot gave_up = kNoSlot;
+  Unindexed unindexed = Unindexed::kNone;
 };
 // WHERE id(n) = x / elementId(n) IN [...]: a missing or malformed id gives no row. ids: a value; with `many` a list.
 struct PlanIdSeek : PlanSeek {  // kNodeByIdSeek, kRelationshipByIdSeek
@@ -153,6 +148,9 @@ struct PlanIdSeek : PlanSeek {  // kNodeByIdSeek, kRelationshipByIdSeek
   Slot from = kNoSlot, to = kNoSlot;  // of a relationship; undirected: a row for each direction
   bool directed = true;
 };
+
+// The cost of an entity that an index leads to, relative to one in a scan, which reads pages in their order.
+inline constexpr double kIndexOrderCost = 4;
 
 enum class SeekKind : uint8_t {
   kEqual /* lower */,
@@ -179,6 +177,8 @@ struct SeekKey {
   // the index. With `cursor_is_upper`, no match lies behind them. A filter has the exact condition.
   std::vector<Expr*> cursor = {};
   bool cursor_is_upper = false;
+  // Of kIn in an index on items: a match has all the values, so it is enough to seek the rarest one.
+  bool needs_all_values = false;
 };
 // Calls visit(Expr*&) for each expression of the key.
 template <class Key, class Visit>
@@ -209,7 +209,8 @@ struct PlanIndexSeek : PlanSeek {  // kNodeIndexSeek, kNodeIndexScan (no keys), 
   std::vector<SeekKey> keys;
   bool descending = false;  // with `ordered`: the direction
   bool ordered = false;
-  bool any_order = false;    // the order of the rows cannot show in the result: see rewrite/hidden_order.h
+  bool feeds_subquery = false;  // with `ordered`: the rows beyond the page would be expensive
+  bool any_order = false;       // the order of the rows cannot show in the result: see rewrite/hidden_order.h
   bool merges_list = false;  // with `ordered`: the order is that of the keys behind the only kIn, across all its values
   std::vector<EqualSortKey> equal_sort_keys;  // with `ordered`
   Slot from = kNoSlot, to = kNoSlot;
@@ -274,6 +275,8 @@ struct SlotExpr {
 struct PlanFilter : PlanNode {
   PlanFilter() : PlanNode(PlanOp::kFilter) {}
   std::vector<Expr*> predicates;  // all must be true, cheapest first
+  // Returns the rows before one that fails, and raises the error only if more rows are asked for.
+  bool fails_late = false;
 };
 struct PlanProjection : PlanNode {  // none of the expressions reads another's slot
   PlanProjection() : PlanNode(PlanOp::kProjection) {}
@@ -300,12 +303,13 @@ struct PlanSort
   explicit PlanSort(PlanOp o) : PlanNode(o) {}
   std::vector<SortKey> keys;
   Expr* limit = nullptr;
-  Expr* skip = nullptr;       // kTop: returns this many more rows, for the Skip above
-  bool shares_bound = false;  // with a PlanTopBound
-  bool on_demand = false;     // kSort: a Limit further up may need only the first rows
-  // kPartialSort: the input is in the order of this many keys, until a seek gives up (see SeekFallback).
-  size_t ordered_keys = 0;
-  Slot gave_up = kNoSlot;
+  Expr* skip = nullptr;        // kTop: returns this many more rows, for the Skip above
+  bool shares_bound = false;   // with a PlanTopBound
+  bool on_demand = false;      // kSort: a Limit further up may need only the first rows
+  size_t ordered_keys = 0;     // kPartialSort: the input is in the order of this many keys
+  bool within_entity = false;  // kPartialSort: those keys end with an entity, so only the rows of one entity tie
+  // With `within_entity`: an entity that has more rows than a batch is not waited for, and its rows stay unsorted.
+  bool waits_briefly = false;
 };
 
 // Drops the rows whose first sort key is beyond that of the last row which a Top further up would return by now.
@@ -325,7 +329,6 @@ struct PlanLimitWithTies : PlanLimit {
   PlanLimitWithTies() : PlanLimit(PlanOp::kLimitWithTies) {}
   std::vector<Expr*> keys;     // none: no rows tie
   bool counts_groups = false;  // rows that tie count as one
-  Slot gave_up = kNoSlot;      // see SeekFallback; from then on all rows pass
 };
 struct PlanUnwind : PlanNode {  // no row for null, one row for a value that is not a list
   PlanUnwind() : PlanNode(PlanOp::kUnwind) {}
@@ -462,14 +465,43 @@ struct PlanUnion
     : PlanNode {  // left's rows, then right's; both put into slots. UNION without ALL has a Distinct above.
   PlanUnion() : PlanNode(PlanOp::kUnion) {}
   std::vector<Slot> left_slots, right_slots, slots;
-  // Not null: both sides find the same rows, the left one from this seek. The right one runs only if the seek gives up,
-  // and adds the rows of the entities that it has not come to.
-  const PlanSeek* fallback_of = nullptr;
+};
+
+// How two methods that lead to the same answer share the work (executor/scheduler.h). None of this changes the answer.
+struct Turns {
+  size_t first = 0;         // the method that is expected to win
+  uint64_t head_start = 0;  // the work that it may do before the other method is opened
+  uint64_t length = 256;    // the work by which a method may get ahead of the other. Tests choose short turns.
+};
+
+// States that every node, or every node with `label`, has one of the labels `covering`.
+struct LabelCover {
+  graph::LabelId label = graph::kNoToken;
+  std::vector<graph::LabelId> covering;
+};
+
+// Both sides find the same rows, in the same slots. The right side takes over where the left one cannot go on.
+struct PlanFallback : PlanNode {
+  enum Reason : uint8_t {
+    kFailingKey,  // `seek` is the left side, and gives up at once if its key fails
+    kLabels,      // the left side seeks in the indexes of other labels, and is right only while `cover` holds
+    // Both sides have the order of a page, which the right one gets by a sort. When the right side has its first row,
+    // it takes over with the rows that have not been returned yet. It may lack rows that a filter above drops.
+    kOrder,
+  };
+  explicit PlanFallback(Reason why) : PlanNode(PlanOp::kFallback), reason(why) {}
+  const Reason reason;
+  const PlanSeek* seek = nullptr;  // on the left side; null: that side never gives up
+  LabelCover cover;
+  std::vector<Slot> slots;     // those that do not come from the argument
+  std::optional<Turns> turns;  // kOrder. None: the right side runs only if the seek gives up
 };
 // The seek that stands for this operator for as long as its keys do not fail, or else the operator itself.
 inline const PlanNode& without_fallback(const PlanNode& n) {
-  const PlanSeek* seek = n.op == PlanOp::kUnion ? static_cast<const PlanUnion&>(n).fallback_of : nullptr;
-  return seek != nullptr && seek->fallback.budget == SeekFallback::kNoBudget ? *seek : n;
+  return n.op == PlanOp::kFallback && n.as<PlanFallback>().reason == PlanFallback::kFailingKey ? *n.left : n;
+}
+inline bool is_ordered_fallback(const PlanNode& n) {
+  return n.op == PlanOp::kFallback && n.as<PlanFallback>().reason == PlanFallback::kOrder;
 }
 
 // Returns the rows of `left`, which is a subquery or pattern, and caches them by the values of the argument's `keys`.

@@ -74,6 +74,7 @@ class PlanDraft {
   void begin_subplan() { subplan_depths_.push_back(0); }
   PlanNode* end_subplan(PlanStream* s);
 
+  size_t operators_made() const { return made_.size(); }
   // Numbers the operators. Called once, when the tree is complete.
   std::shared_ptr<const Plan> finish();
 

@@ -49,11 +49,6 @@ void each_branch_expression(const CountedBranch& branch, const std::function<voi
   for (const CountedBranch& child : branch.children) each_branch_expression(child, visit);
 }
 
-template <class T>
-const T& as(const PlanNode& node) {
-  return static_cast<const T&>(node);
-}
-
 }  // namespace
 
 void each_expression(const PlanNode& node, const std::function<void(Expr*)>& visit) {
@@ -69,56 +64,56 @@ void each_expression(const PlanNode& node, const std::function<void(Expr*)>& vis
   if (node.lookup) each_lookup_expression(*node.lookup, one);
   switch (node.op) {
     case PlanOp::kAllNodesScan:
-    case PlanOp::kNodeByLabelScan: return one(as<PlanNodeScan>(node).first_id);
+    case PlanOp::kNodeByLabelScan: return one(node.as<PlanNodeScan>().first_id);
     case PlanOp::kNodeByIdSeek:
-    case PlanOp::kRelationshipByIdSeek: return one(as<PlanIdSeek>(node).ids);
+    case PlanOp::kRelationshipByIdSeek: return one(node.as<PlanIdSeek>().ids);
     case PlanOp::kNodeIndexSeek:
     case PlanOp::kNodeIndexScan:
     case PlanOp::kRelationshipIndexSeek:
-      for (const SeekKey& key : as<PlanIndexSeek>(node).keys) each_seek_expression(key, one);
+      for (const SeekKey& key : node.as<PlanIndexSeek>().keys) each_seek_expression(key, one);
       return;
     case PlanOp::kExpandAll:
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
-    case PlanOp::kOptionalExpandInto: return all(as<PlanExpand>(node).predicates);
+    case PlanOp::kOptionalExpandInto: return all(node.as<PlanExpand>().predicates);
     case PlanOp::kPathSearch:
-      one(as<PlanPathSearch>(node).count);
-      return all(as<PlanPathSearch>(node).pattern.conditions());
-    case PlanOp::kFilter: return all(as<PlanFilter>(node).predicates);
-    case PlanOp::kProjection: return items(as<PlanProjection>(node).items);
+      one(node.as<PlanPathSearch>().count);
+      return all(node.as<PlanPathSearch>().pattern.conditions());
+    case PlanOp::kFilter: return all(node.as<PlanFilter>().predicates);
+    case PlanOp::kProjection: return items(node.as<PlanProjection>().items);
     case PlanOp::kEagerAggregation:
-      items(as<PlanAggregation>(node).grouping);
-      return items(as<PlanAggregation>(node).aggregations);
-    case PlanOp::kDistinct: return items(as<PlanDistinct>(node).grouping);
+      items(node.as<PlanAggregation>().grouping);
+      return items(node.as<PlanAggregation>().aggregations);
+    case PlanOp::kDistinct: return items(node.as<PlanDistinct>().grouping);
     case PlanOp::kSort:
     case PlanOp::kPartialSort:
-    case PlanOp::kTop: one(as<PlanSort>(node).limit); return one(as<PlanSort>(node).skip);
-    case PlanOp::kLimitWithTies: all(as<PlanLimitWithTies>(node).keys); [[fallthrough]];
+    case PlanOp::kTop: one(node.as<PlanSort>().limit); return one(node.as<PlanSort>().skip);
+    case PlanOp::kLimitWithTies: all(node.as<PlanLimitWithTies>().keys); [[fallthrough]];
     case PlanOp::kSkip:
-    case PlanOp::kLimit: one(as<PlanLimit>(node).count); return one(as<PlanLimit>(node).skip);
-    case PlanOp::kShow: return all(static_cast<const ShowCommand*>(as<PlanShow>(node).command)->names);
-    case PlanOp::kTopBound: return one(as<PlanTopBound>(node).key);
-    case PlanOp::kUnwind: return one(as<PlanUnwind>(node).list);
-    case PlanOp::kLoadCsv: return one(as<PlanLoadCsv>(node).url);
+    case PlanOp::kLimit: one(node.as<PlanLimit>().count); return one(node.as<PlanLimit>().skip);
+    case PlanOp::kShow: return all(node.as<PlanShow>().command->as<ShowCommand>().names);
+    case PlanOp::kTopBound: return one(node.as<PlanTopBound>().key);
+    case PlanOp::kUnwind: return one(node.as<PlanUnwind>().list);
+    case PlanOp::kLoadCsv: return one(node.as<PlanLoadCsv>().url);
     case PlanOp::kProcedureCall:
-      if (const SearchSubplans* search = as<PlanProcedureCall>(node).search)
+      if (const SearchSubplans* search = node.as<PlanProcedureCall>().search)
         all({search->listing, search->test, search->recheck});
-      return all(as<PlanProcedureCall>(node).arguments);
-    case PlanOp::kUse: return all(as<PlanGraphPart>(node).arguments);
-    case PlanOp::kCreate: return each_created(as<PlanCreate>(node).nodes, as<PlanCreate>(node).relationships, visit);
+      return all(node.as<PlanProcedureCall>().arguments);
+    case PlanOp::kUse: return all(node.as<PlanGraphPart>().arguments);
+    case PlanOp::kCreate: return each_created(node.as<PlanCreate>().nodes, node.as<PlanCreate>().relationships, visit);
     case PlanOp::kSetProperties:
-    case PlanOp::kRemove: return each_set_item(as<PlanSet>(node).items, visit);
-    case PlanOp::kDelete: return all(as<PlanDelete>(node).expressions);
+    case PlanOp::kRemove: return each_set_item(node.as<PlanSet>().items, visit);
+    case PlanOp::kDelete: return all(node.as<PlanDelete>().expressions);
     case PlanOp::kMerge:
-      each_created(as<PlanMerge>(node).nodes, as<PlanMerge>(node).relationships, visit);
-      each_set_item(as<PlanMerge>(node).on_create, visit);
-      return each_set_item(as<PlanMerge>(node).on_match, visit);
-    case PlanOp::kForeach: return one(as<PlanForeach>(node).list);
-    case PlanOp::kTransactionApply: return one(as<PlanTransactionApply>(node).options->batch_size);
-    case PlanOp::kValueHashJoin: one(as<PlanHashJoin>(node).left_key); return one(as<PlanHashJoin>(node).right_key);
+      each_created(node.as<PlanMerge>().nodes, node.as<PlanMerge>().relationships, visit);
+      each_set_item(node.as<PlanMerge>().on_create, visit);
+      return each_set_item(node.as<PlanMerge>().on_match, visit);
+    case PlanOp::kForeach: return one(node.as<PlanForeach>().list);
+    case PlanOp::kTransactionApply: return one(node.as<PlanTransactionApply>().options->batch_size);
+    case PlanOp::kValueHashJoin: one(node.as<PlanHashJoin>().left_key); return one(node.as<PlanHashJoin>().right_key);
     case PlanOp::kMultiwayJoin:
-      for (const MultiwayStep& step : as<PlanMultiwayJoin>(node).steps) each_step_expression(step, visit);
-      for (const auto& list : as<PlanMultiwayJoin>(node).branches) {
+      for (const MultiwayStep& step : node.as<PlanMultiwayJoin>().steps) each_step_expression(step, visit);
+      for (const auto& list : node.as<PlanMultiwayJoin>().branches) {
         for (const CountedBranch& branch : list) each_branch_expression(branch, visit);
       }
       return;
@@ -145,53 +140,55 @@ void add_step(const MultiwayStep& step, SlotSet* out) {
   out->insert(step.differs.begin(), step.differs.end());
 }
 
-void add_structure(const PlanNode& node, SlotSet* out) {
+}  // namespace
+
+void add_structural_reads(const PlanNode& node, SlotSet* out) {
   const auto list = [&](const auto& slots) { out->insert(slots.begin(), slots.end()); };
   switch (node.op) {
     case PlanOp::kExpandAll:
     case PlanOp::kExpandInto:
     case PlanOp::kOptionalExpandAll:
     case PlanOp::kOptionalExpandInto: {
-      const auto& n = as<PlanExpand>(node);
+      const auto& n = node.as<PlanExpand>();
       out->insert(n.from);
       if (node.op == PlanOp::kExpandInto || node.op == PlanOp::kOptionalExpandInto) out->insert(n.to);
       return list(n.unique_with);
     }
     case PlanOp::kPathSearch: {
-      const auto& n = as<PlanPathSearch>(node);
+      const auto& n = node.as<PlanPathSearch>();
       out->insert(n.from);
       if (n.to_is_bound) out->insert(n.to);
       return list(n.unique_with);
     }
     case PlanOp::kProjectEndpoints: {
-      const auto& n = as<PlanProjectEndpoints>(node);
+      const auto& n = node.as<PlanProjectEndpoints>();
       out->insert({n.relationship, n.from, n.to});
       return;
     }
-    case PlanOp::kEagerAggregation: out->insert(as<PlanAggregation>(node).weight); return;
+    case PlanOp::kEagerAggregation: out->insert(node.as<PlanAggregation>().weight); return;
     case PlanOp::kSemiApply:
-    case PlanOp::kAntiSemiApply: out->insert(as<PlanApply>(node).key); return;
+    case PlanOp::kAntiSemiApply: out->insert(node.as<PlanApply>().key); return;
     case PlanOp::kSort:
     case PlanOp::kPartialSort:
     case PlanOp::kTop:
-      for (const SortKey& key : as<PlanSort>(node).keys) out->insert(key.slot);
+      for (const SortKey& key : node.as<PlanSort>().keys) out->insert(key.slot);
       return;
     case PlanOp::kProduceResults:
     case PlanOp::kEmptyResult:
-      for (const auto& column : as<PlanResults>(node).columns) out->insert(column.second);
+      for (const auto& column : node.as<PlanResults>().columns) out->insert(column.second);
       return;
     case PlanOp::kCreate:
-      for (const CreateRelationshipItem& item : as<PlanCreate>(node).relationships) out->insert({item.from, item.to});
+      for (const CreateRelationshipItem& item : node.as<PlanCreate>().relationships) out->insert({item.from, item.to});
       return;
     case PlanOp::kMerge:
-      for (const CreateRelationshipItem& item : as<PlanMerge>(node).relationships) out->insert({item.from, item.to});
+      for (const CreateRelationshipItem& item : node.as<PlanMerge>().relationships) out->insert({item.from, item.to});
       return;
-    case PlanOp::kMemoize: out->insert(as<PlanMemoize>(node).join_node); return list(as<PlanMemoize>(node).keys);
-    case PlanOp::kNodeHashJoin: return list(as<PlanHashJoin>(node).nodes);
-    case PlanOp::kUnion: list(as<PlanUnion>(node).left_slots); return list(as<PlanUnion>(node).right_slots);
+    case PlanOp::kMemoize: out->insert(node.as<PlanMemoize>().join_node); return list(node.as<PlanMemoize>().keys);
+    case PlanOp::kNodeHashJoin: return list(node.as<PlanHashJoin>().nodes);
+    case PlanOp::kUnion: list(node.as<PlanUnion>().left_slots); return list(node.as<PlanUnion>().right_slots);
     case PlanOp::kMultiwayJoin:
-      for (const MultiwayStep& step : as<PlanMultiwayJoin>(node).steps) add_step(step, out);
-      for (const auto& branches : as<PlanMultiwayJoin>(node).branches) {
+      for (const MultiwayStep& step : node.as<PlanMultiwayJoin>().steps) add_step(step, out);
+      for (const auto& branches : node.as<PlanMultiwayJoin>().branches) {
         for (const CountedBranch& branch : branches) add_step(branch.step, out);
       }
       return;
@@ -199,10 +196,8 @@ void add_structure(const PlanNode& node, SlotSet* out) {
   }
 }
 
-}  // namespace
-
 void add_reads(const PlanNode& node, SlotSet* out) {
-  add_structure(node, out);
+  add_structural_reads(node, out);
   each_expression(node, [&](Expr* e) { add_reads(e, out); });
   out->erase(kNoSlot);
 }

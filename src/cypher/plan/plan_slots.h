@@ -12,6 +12,8 @@ namespace graft::cypher {
 // Slots that the operator itself reads from its input or argument row.
 void add_reads(const PlanNode& node, SlotSet* out);
 void add_reads(const Expr* e, SlotSet* out);
+// Those that it reads outside of its expressions. May add kNoSlot.
+void add_structural_reads(const PlanNode& node, SlotSet* out);
 // The same over a whole tree.
 void add_reads_of_tree(const PlanNode* node, SlotSet* out);
 // The slots that a Merge binds itself. It takes all others from its left side.

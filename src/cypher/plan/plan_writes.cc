@@ -7,7 +7,7 @@ namespace graft::cypher {
 
 bool has_own_side_effects(const PlanNode& node) {
   if (node.op != PlanOp::kProcedureCall) return has_trait(node, OperatorTraits::kSideEffects);
-  return static_cast<const PlanProcedureCall&>(node).procedure->mode != ProcedureMode::kRead;
+  return node.as<PlanProcedureCall>().procedure->mode != ProcedureMode::kRead;
 }
 
 bool has_side_effects(const PlanNode& plan) {
@@ -17,7 +17,7 @@ bool has_side_effects(const PlanNode& plan) {
 }
 
 bool calls_batches(const PlanNode& node) {
-  return node.op == PlanOp::kProcedureCall && static_cast<const PlanProcedureCall&>(node).procedure->runs_batches;
+  return node.op == PlanOp::kProcedureCall && node.as<PlanProcedureCall>().procedure->runs_batches;
 }
 
 bool begins_with_batches(const PlanNode& plan) {

@@ -6,11 +6,10 @@
 // In both plans an entity passes if the predicate fails on it with an error. Only the final hits are rechecked, so it
 // does not matter which other entities a plan has come across.
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
-#include "cypher/parser/ast.h"
+#include "cypher/plan/plan.h"
 
 namespace graft::cypher {
 
@@ -28,9 +27,7 @@ struct SearchSubplans {
   std::vector<std::string> labels;
   Slot labels_slot = kNoSlot;
 
-  // Before a test of n hits, the listing may go on to this many times n ids. Scoring those takes about as long as
-  // finding the n hits. Tests choose other values.
-  size_t listed_per_hit = 16;
+  Turns turns;  // the listing is method 0
 };
 
 }  // namespace graft::cypher

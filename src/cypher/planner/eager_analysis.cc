@@ -18,17 +18,14 @@ Slot found_once(const PlanNode& leaf) {
   switch (leaf.op) {
     case PlanOp::kAllNodesScan:
     case PlanOp::kNodeByLabelScan:
-    case PlanOp::kUnionNodeByLabelsScan: return static_cast<const PlanNodeScan&>(leaf).node;
-    case PlanOp::kNodeByIdSeek: return static_cast<const PlanIdSeek&>(leaf).entity;
+    case PlanOp::kUnionNodeByLabelsScan: return leaf.as<PlanNodeScan>().node;
+    case PlanOp::kNodeByIdSeek: return leaf.as<PlanIdSeek>().entity;
     case PlanOp::kNodeIndexSeek:
-    case PlanOp::kNodeIndexScan: return static_cast<const PlanIndexSeek&>(leaf).entity;
+    case PlanOp::kNodeIndexScan: return leaf.as<PlanIndexSeek>().entity;
     case PlanOp::kRelationshipIndexSeek:
-      return static_cast<const PlanIndexSeek&>(leaf).directed ? static_cast<const PlanIndexSeek&>(leaf).entity
-                                                              : kNoSlot;
+      return leaf.as<PlanIndexSeek>().directed ? leaf.as<PlanIndexSeek>().entity : kNoSlot;
     case PlanOp::kRelationshipScan:
-      return static_cast<const PlanRelationshipScan&>(leaf).directed
-                 ? static_cast<const PlanRelationshipScan&>(leaf).relationship
-                 : kNoSlot;
+      return leaf.as<PlanRelationshipScan>().directed ? leaf.as<PlanRelationshipScan>().relationship : kNoSlot;
     default: return kNoSlot;
   }
 }
@@ -38,32 +35,29 @@ bool gives_one_row(const PlanNode& leaf) {
     case PlanOp::kArgument:
     case PlanOp::kNodeCountFromCountStore:
     case PlanOp::kRelationshipCountFromCountStore: return true;
-    case PlanOp::kNodeByIdSeek: return !static_cast<const PlanIdSeek&>(leaf).many;
-    case PlanOp::kNodeIndexSeek:
-      return static_cast<const PlanIndexSeek&>(leaf).unique &&
-             asks_for_one_key(static_cast<const PlanIndexSeek&>(leaf));
+    case PlanOp::kNodeByIdSeek: return !leaf.as<PlanIdSeek>().many;
+    case PlanOp::kNodeIndexSeek: return leaf.as<PlanIndexSeek>().unique && asks_for_one_key(leaf.as<PlanIndexSeek>());
     default: return false;
   }
 }
 
 // The slot in which the operator returns each entity only once, whatever its input.
 Slot single_now(const PlanNode& op, bool from_one_row) {
-  if (op.op == PlanOp::kMerge && from_one_row && static_cast<const PlanMerge&>(op).relationships.empty())
-    return static_cast<const PlanMerge&>(op).nodes[0].node;
-  if (op.op != PlanOp::kEagerAggregation || static_cast<const PlanAggregation&>(op).grouping.size() != 1)
-    return kNoSlot;
-  return static_cast<const PlanAggregation&>(op).grouping[0].slot;
+  if (op.op == PlanOp::kMerge && from_one_row && op.as<PlanMerge>().relationships.empty())
+    return op.as<PlanMerge>().nodes[0].node;
+  if (op.op != PlanOp::kEagerAggregation || op.as<PlanAggregation>().grouping.size() != 1) return kNoSlot;
+  return op.as<PlanAggregation>().grouping[0].slot;
 }
 
 bool keeps_one_row(const PlanNode& op, bool from_one_row, bool right_gives_one) {
-  if (op.op == PlanOp::kEagerAggregation) return static_cast<const PlanAggregation&>(op).grouping.empty();
+  if (op.op == PlanOp::kEagerAggregation) return op.as<PlanAggregation>().grouping.empty();
   return from_one_row && (has_trait(op, OperatorTraits::kNoRepeat) || (op.op == PlanOp::kApply && right_gives_one));
 }
 
 // Whether the operator has finished with the graph when it returns its first row.
 bool ends_with_first_row(const PlanNode& op, bool from_one_row, bool gives_one) {
   const bool semi = op.op == PlanOp::kSemiApply || op.op == PlanOp::kAntiSemiApply;
-  if (semi && static_cast<const PlanApply&>(op).once) return true;
+  if (semi && op.as<PlanApply>().once) return true;
   return from_one_row && (gives_one || op.op == PlanOp::kMerge);
 }
 
@@ -121,7 +115,7 @@ bool has_competing_updates(const PlanNode* plan, AccessReader* reader, GraphWrit
     if ((op->op == PlanOp::kRemove || op->op == PlanOp::kMerge || is_row_procedure(*op)) && competes(*op)) return true;
     if (op->op != PlanOp::kSetProperties) continue;
     PlanSet step(op->op);
-    for (std::vector<SetItem>& items : steps_of_set(static_cast<const PlanSet*>(op)->items)) {
+    for (std::vector<SetItem>& items : steps_of_set(op->as<PlanSet>().items)) {
       step.items = std::move(items);
       if (competes(step)) return true;
     }
@@ -199,7 +193,7 @@ std::unique_ptr<EagerAnalysis::Stream> EagerAnalysis::stream_of(PlanNode* top, S
       begin_sequence(chain[i], stream.get());
     }
     const std::unique_ptr<Stream> right = chain[i]->right ? stream_of(chain[i]->right, stream->entity) : nullptr;
-    if (chain[i]->op == PlanOp::kSetProperties) put_set_on(static_cast<PlanSet*>(chain[i]), stream.get());
+    if (chain[i]->op == PlanOp::kSetProperties) put_set_on(&chain[i]->as<PlanSet>(), stream.get());
     else put_on(chain[i], right.get(), stream.get());
     if (chain[i] == sequence_end) end_sequence(chain[i], sequence_input, stream.get());
     if (!may_be_overwritten(stream->running) && !may_be_overwritten(stream->running_on_entity))
@@ -298,7 +292,8 @@ void EagerAnalysis::put_join_on(PlanNode* op, const Stream& right, Stream* s) {
       s->running = s->running_on_entity = {};  // then left ends first, and both have ended
     return;
   }
-  if (op->op == PlanOp::kUnion) {  // the right side has not begun when the left one returns its rows
+  if (op->op == PlanOp::kUnion ||
+      op->op == PlanOp::kFallback) {  // the right side has not ended when the left one returns its rows
     s->running.add(right.all);
     s->running.add(right.all_on_outer_entity);
     return;

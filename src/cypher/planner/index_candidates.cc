@@ -52,7 +52,7 @@ class RowsAbove {
       if (next->op == PlanOp::kApply && next->right == path_[at_]) continue;
       if (next->op != PlanOp::kFilter) break;
       last_ = next;
-      for (const Expr* e : static_cast<const PlanFilter*>(next)->predicates)
+      for (const Expr* e : next->as<PlanFilter>().predicates)
         if (e->kind != ExprKind::kRecheck && conditions_.size() < kMaxCandidateConditions) conditions_.push_back({e});
     }
   }
@@ -89,7 +89,8 @@ class RowsAbove {
     for (const std::vector<std::string>& path : paths) {
       KeyConditions conditions(conditions_, entity, path[0], known, {path.begin() + 1, path.end()});
       SeekKey key;
-      if (conditions.by_items(&key)) out->kind = graph::IndexKind::kItems;
+      Arena arena;
+      if (conditions.by_items(&key, &arena)) out->kind = graph::IndexKind::kItems;
       else if (path.size() > 1 && (conditions.by_values(&key) || conditions.by_bounds(&key)))
         out->kind = graph::IndexKind::kInnerKey;
       else continue;
@@ -103,7 +104,7 @@ class RowsAbove {
   // A join by value. Its smaller side would drive the seeks.
   void read_join(Slot entity, IndexCandidate* out) {
     if (parent() == nullptr || parent()->op != PlanOp::kValueHashJoin || parent()->keeps_for >= 0) return;
-    auto* join = static_cast<PlanHashJoin*>(parent());
+    auto* join = &parent()->as<PlanHashJoin>();
     const bool left = join->left == path_[at_];
     const Expr* key = left ? join->left_key : join->right_key;
     if (!is_property_of(key, entity) ||
@@ -118,11 +119,11 @@ class RowsAbove {
   void read_order(Slot entity, IndexCandidate* out) {
     std::vector<SlotExpr> items;
     for (; parent() != nullptr && parent()->op == PlanOp::kProjection; --at_) {
-      const std::vector<SlotExpr>& own = static_cast<const PlanProjection*>(parent())->items;
+      const std::vector<SlotExpr>& own = parent()->as<PlanProjection>().items;
       items.insert(items.end(), own.begin(), own.end());
     }
     if (parent() == nullptr || parent()->op != PlanOp::kTop || out->kind != graph::IndexKind::kRange) return;
-    const std::vector<SortKey>& order = static_cast<const PlanSort*>(parent())->keys;
+    const std::vector<SortKey>& order = parent()->as<PlanSort>().keys;
     const auto first = order.empty() ? items.end() : std::ranges::find(items, order[0].slot, &SlotExpr::slot);
     if (first == items.end() || !is_property_of(first->expression, entity)) return;
     const std::string& key = first->expression->name;
@@ -180,15 +181,15 @@ class CandidateMarker {
     using graph::EntityKind;
     const PlanNode& n = *path.back();
     if (n.op == PlanOp::kNodeByLabelScan) {
-      const auto& scan = static_cast<const PlanNodeScan&>(n);
+      const auto& scan = n.as<PlanNodeScan>();
       if (!scan.hinted) mark(path, scan.node, {scan.node}, {EntityKind::kNode, scan.labels[0].name});
     } else if (n.op == PlanOp::kRelationshipScan) {
-      const auto& scan = static_cast<const PlanRelationshipScan&>(n);
+      const auto& scan = n.as<PlanRelationshipScan>();
       if (scan.types.size() != 1) return;
       mark(path, scan.relationship, {scan.relationship, scan.from, scan.to},
            {EntityKind::kRelationship, scan.types[0].name});
     } else if (SlotSet found; n.op == PlanOp::kExpandAll && walks_from_whole_scan(&n, &found)) {
-      const auto& expand = static_cast<const PlanExpand&>(n);
+      const auto& expand = n.as<PlanExpand>();
       mark(path, expand.to, found, {EntityKind::kNode, RowsAbove(path).label_of(expand.to)});
       if (expand.types.size() == 1)
         mark(path, expand.relationship, found, {EntityKind::kRelationship, expand.types[0].name});
@@ -199,10 +200,9 @@ class CandidateMarker {
   static bool walks_from_whole_scan(const PlanNode* n, SlotSet* found) {
     for (size_t steps = 0; steps < kCandidateAncestors; ++steps, n = n->left) {
       if (n->op == PlanOp::kExpandAll) {
-        const auto* expand = static_cast<const PlanExpand*>(n);
+        const auto* expand = &n->as<PlanExpand>();
         found->insert({expand->from, expand->relationship, expand->to});
-      } else if (n->op != PlanOp::kFilter ||
-                 !std::ranges::all_of(static_cast<const PlanFilter*>(n)->predicates, is_label_test)) {
+      } else if (n->op != PlanOp::kFilter || !std::ranges::all_of(n->as<PlanFilter>().predicates, is_label_test)) {
         return n->op == PlanOp::kNodeByLabelScan || n->op == PlanOp::kAllNodesScan;
       }
     }

@@ -78,7 +78,6 @@ Expr* PlanBuilder::known_length(Expr* e, const PlanStream& s) {
   return make_expr(ExprKind::kAdd, {length, integer_literal(measure->plus, draft_.arena())}, draft_.arena());
 }
 
-// COUNT { ... } > 0 only asks whether there is a row. *negated: it asks whether there is none.
 Expr* PlanBuilder::count_as_exists(Expr* e, bool* negated) {
   if (!draft_.uses(Optimisation::kSubqueries) || e->children.size() != 2 || !e->children[1] ||
       e->children[1]->kind != ExprKind::kLiteral || e->children[1]->literal.type() != graph::ValueType::kInteger)

@@ -47,6 +47,8 @@ class MatchBuilder {
  private:
   void match_clause(const MatchClause& c, QueryGraph* graph, PlanStream* s);
   void match_graph(QueryGraph* graph, const std::vector<Hint>* hints, PlanStream* s, const WantedOrder& wanted = {});
+  void prepare_graph(QueryGraph* graph, const PlanStream& s);
+  void finish_graph(QueryGraph* graph, MatchDone* done, PlanStream* s);
   MatchState state_of(const PlanStream& s) const;
   // Chooses and emits the steps for the nodes and edges that are not done yet.
   void match_steps(QueryGraph* g, const std::vector<Hint>* hints, const WantedOrder& wanted, MatchDone* done,
@@ -55,20 +57,42 @@ class MatchBuilder {
   void apply(const PlanStream& inner, const SlotSet& introduced, PlanStream* s);
 
   void emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
-  void emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                    MatchDone* done, PlanStream* s);
-  // Gives `s` the rows of `first`, and the remaining rows of `second` if the seek at the start of `first` gives up.
-  void emit_fallback(PlanStream first, const PlanStream& second, SeekFallback fallback, PlanStream* s);
+  // Gives `s` the rows of the fallback, whose sides are `left` and `right`. Both start from the rows of `s`.
+  void emit_fallback(PlanFallback* fallback, PlanStream left, const PlanStream& right, PlanStream* s);
   void emit_step(QueryGraph* g, const MatchStep& step, MatchDone* done, PlanStream* s);
   void filters(QueryGraph* g, std::vector<bool>* done, PlanStream* s, bool all);
   void differ(int edge, const std::vector<Slot>& others, const QueryGraph& g, PlanStream* s);
+
+  // ---- Ordered pages (plan_ordered.cc)
+  struct PageMethods;
+  // Returns false, and emits nothing, if no index or scan can provide the order.
+  bool match_in_order(QueryGraph* g, const WantedOrder& wanted, const MatchState& start, const MatchState& unordered,
+                      JoinOrder* order, MatchDone* done, PlanStream* s);
+  void emit_methods(QueryGraph* g, const WantedOrder& wanted, PageMethods* methods, MatchDone* done, PlanStream* s);
+  void emit_streaming(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
+  Turns turns_for(double left_cost, double right_cost) const;
+  PlanSort* emit_sort(PlanOp op, const std::vector<OrderKey>& keys, PlanStream* s);
+  // Sorts by `keys` and then by `ties`, as far as the plan's leaf does not provide that order.
+  void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s);
+
+  // ---- Finding the nodes that may pass a filter from its patterns (plan_candidates.cc)
+  struct CandidatePattern {
+    QueryGraph graph;
+    MatchState plan;
+  };
+  using Candidates = std::vector<CandidatePattern>;  // their union has all such nodes; empty: none is known
+  Candidates candidates_for(Slot node, const QueryGraph& g, const WantedOrder& wanted, const PlanStream& s);
+  Candidates candidates_of(const Expr* predicate, Slot node, const QueryGraph& base, const PlanStream& s);
+  std::optional<CandidatePattern> candidate_pattern(Expr* predicate, Slot node, const QueryGraph& base,
+                                                    const PlanStream& s);
+  static double cost_of(const Candidates& candidates);
+  void emit_candidates(Candidates* candidates, Slot node, PlanStream* s);
 
   // ---- Pages without ORDER BY (plan_page.cc)
   void match_page(QueryGraph* g, const std::vector<Hint>* hints, const std::vector<PageKey>& keys, MatchDone* done,
                   PlanStream* s);
   const PageKey& choose_page_key(const std::vector<PageKey>& keys);
   bool shares_page(const PlanNode* input, const PageKey& key, const SlotSet& bound);
-  void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s);
   void advise_order(const PageKey& key, const std::string& reason);
   void warn_of_rival(const PageKey& chosen, const PageKey& rival);
   void warn_of_ties(const PageKey& key);
@@ -95,6 +119,7 @@ class MatchBuilder {
   void emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStream* s);
   void emit_shared_scan(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s);
   void emit_seek_that_may_fail(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s);
+  void emit_covering_seek(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s);
   void emit_union(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s);
   PlanIdSeek* id_seek_of(const LeafChoice& leaf, const PlanStream& s);
   PlanIndexSeek* index_seek_of(const LeafChoice& leaf, const PlanStream& s);
@@ -119,12 +144,21 @@ class MatchBuilder {
   CardinalityEstimator& estimates_;
   const PlannerOptions options_;
   std::vector<Notification> notifications_;
+  bool is_within_method_ = false;  // of an ordered page
+  bool tests_each_row_ = false;    // within the method that follows the index, whose rival lists matches in bulk
+  size_t candidate_patterns_ = 0;  // that have been tried for the present page
   std::map<const PlanNode*, PageKey> ordered_pages_;  // by the operator from which on the rows have the key's order
   std::map<const PlanNode*, std::vector<PageKey>> pages_outside_;  // by the `input` of order_page_outside()
 };
 
 // The relationships that this one must differ from, of those that are done.
 std::vector<Slot> unique_with(const QueryGraph& g, int edge, const std::vector<bool>& done);
+// The step that finds the node by a scan of a label or of a range, and not by a value or a relationship. Or null.
+const LeafChoice* scan_for(Slot node, const std::vector<MatchStep>& steps);
+// The MATCH that an EXISTS or a pattern predicate consists of, or null.
+MatchClause* match_of_predicate(const Expr& e, PlanDraft* draft);
+// Rows that differ only in other slots look the same to the later clauses, and so need no order.
+SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following);
 // Whether the path search finds the edge.
 inline bool is_searched(const GraphEdge& e) { return e.kind != EdgeKind::kSimple && !e.bound; }
 

@@ -33,6 +33,10 @@ class PlanBuilder {
   void filter(std::vector<Expr*> predicates, PlanStream* s);
   bool statement_writes() const { return statement_writes_; }
   bool few_rows_wanted() const { return few_rows_wanted_; }
+  bool exchange_few_rows_wanted(bool few) { return std::exchange(few_rows_wanted_, few); }
+  bool skip_follows() const { return skip_follows_; }
+  // The EXISTS that `COUNT { ... } > 0` or the like stands for, or null. *negated: it asks whether there is no row.
+  Expr* count_as_exists(Expr* e, bool* negated);
   double page_rows() const { return page_rows_; }
   // The rows for which the clause runs, if its page is taken outside of an OPTIONAL MATCH or a subquery. Else null.
   const PlanNode* rows_of_page_outside() const { return rows_of_page_outside_; }
@@ -97,7 +101,6 @@ class PlanBuilder {
   // ---- Expressions (lower.cc)
   Expr* size_as_count(Expr* e);
   Expr* known_length(Expr* e, const PlanStream& s);
-  Expr* count_as_exists(Expr* e, bool* negated);
   void lower_labels(LabelExpr* labels, const PlanStream& s);
   // most: of a list, only so many items are read; null: all.
   void lower_subquery(Expr* e, const PlanStream& s, Expr* most = nullptr);
@@ -115,6 +118,7 @@ class PlanBuilder {
   QueryType type_ = QueryType::kRead;
   bool large_write_ = false, skips_unsorted_rows_ = false;
   bool few_rows_wanted_ = false;  // a LIMIT follows the clause: nothing is to be read ahead
+  bool skip_follows_ = false;     // the query, or one around it, has a SKIP
   bool returns_rows_ = true;      // false within EXISTS and COUNT, which take no page
   double page_rows_ = 0;          // of the clause: see unsorted_page_rows()
   const PlanNode* rows_of_page_outside_ = nullptr;

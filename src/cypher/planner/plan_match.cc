@@ -26,7 +26,7 @@ namespace {
 // `x IS NOT NULL` if the clause only aggregates x, by functions that pass over nulls. Else null.
 const Expr* relevant_to(const Clause& clause, Arena* arena) {
   if (clause.kind != ClauseKind::kWith && clause.kind != ClauseKind::kReturn) return nullptr;
-  const auto& c = static_cast<const ProjectionClause&>(clause);
+  const auto& c = clause.as<ProjectionClause>();
   const auto aggregates_first_value = [&](const ProjectionItem& item) {
     const Expr* e = item.expression;
     return e->kind == ExprKind::kFunction && is_aggregation(e) && e->function->built_in && e->children.size() == 1 &&
@@ -105,11 +105,15 @@ void MatchBuilder::match_clause(const MatchClause& c, QueryGraph* graph, PlanStr
   const std::vector<Hint>* hints = options_.uses(Optimisation::kJoinOrder) ? &c.hints : nullptr;
   if (!c.optional) {
     const std::span<Clause* const> following = builder_.following_clauses();
-    if (following.empty() || !c.hints.empty() || !graph->last_predicates.empty()) return match_graph(graph, hints, s);
-    graph->relevant_if = relevant_to(*following[0], draft_.arena());
+    const auto may_be_left_out = [](const Expr* e) { return may_skip_rows(*e); };
+    if (following.empty() || !c.hints.empty() || !std::ranges::all_of(graph->last_predicates, may_be_left_out))
+      return match_graph(graph, hints, s);
+    if (graph->last_predicates.empty()) graph->relevant_if = relevant_to(*following[0], draft_.arena());
     const bool may_order = options_.uses(Optimisation::kIndexOrder) && options_.uses(Optimisation::kJoinOrder) &&
                            !planned_as_written(*graph) && has_at_most_one_row(s->top);
-    return match_graph(graph, hints, s, may_order ? order_wanted_by(*graph, following) : WantedOrder());
+    WantedOrder wanted = may_order ? order_wanted_by(*graph, following) : WantedOrder();
+    if (!wanted.keys.empty() && !wanted.aggregated) wanted.ties = slots_that_show(*graph, following);
+    return match_graph(graph, hints, s, wanted.aggregated && !graph->last_predicates.empty() ? WantedOrder() : wanted);
   }
   PlanStream inner;
   inner.bound = s->bound;
@@ -180,22 +184,30 @@ void MatchBuilder::match_graph(QueryGraph* graph, const std::vector<Hint>* hints
   std::vector<PageKey> page_keys;
   if (hints != nullptr && builder_.page_rows() > 0 && !planned_as_written(*graph))
     page_keys = page_keys_of(*graph, s->bound, builder_.following_clauses(), estimates_, &draft_);
+  prepare_graph(graph, *s);
+  MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
+  if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
+  else match_page(graph, hints, page_keys, &done, s);
+  finish_graph(graph, &done, s);
+}
+
+void MatchBuilder::prepare_graph(QueryGraph* graph, const PlanStream& s) {
   if (options_.uses(Optimisation::kConstantFolding)) {
     for (GraphPredicate& p : graph->predicates) p.expression = fold(p.expression, draft_.arena());
   }
   if (options_.uses(Optimisation::kPathPruning)) distribute_path_predicates(graph, &draft_);
   if (!planned_as_written(*graph)) estimates_.note_variables(*graph);
-  lift_step_predicates(graph, s->bound, &draft_);
-  choose_known_ends(graph, state_of(*s));
-  MatchDone done{std::vector<bool>(graph->predicates.size()), std::vector<bool>(graph->edges.size())};
-  if (page_keys.empty()) match_steps(graph, hints, wanted, &done, s);
-  else match_page(graph, hints, page_keys, &done, s);
+  lift_step_predicates(graph, s.bound, &draft_);
+  choose_known_ends(graph, state_of(s));
+}
+
+void MatchBuilder::finish_graph(QueryGraph* graph, MatchDone* done, PlanStream* s) {
   emit_paths(*graph, s);
   for (const GraphEdge& edge : graph->last_edges) {
-    filters(graph, &done.predicates, s, false);
-    emit_selected(graph, edge, false, &done, s);
+    filters(graph, &done->predicates, s, false);
+    emit_selected(graph, edge, false, done, s);
   }
-  filters(graph, &done.predicates, s, true);
+  filters(graph, &done->predicates, s, true);
   builder_.filter(graph->last_predicates, s);
 }
 
@@ -222,50 +234,34 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   if (hints != nullptr && hints->empty()) keep_chain_together(*g, start, &chosen);
   const bool has_hints = hints != nullptr && !hints->empty();
   const bool may_start_in_order = !wanted.keys.empty() && !has_hints && has_at_most_one_row(s->top);
-  std::optional<OrderedStart> ordered;
-  if (may_start_in_order) ordered = order.choose_ordered(*g, start, wanted, chosen);
-  else if (!wanted.distinct_items.empty()) ordered = order.choose_for_values(*g, start, wanted, chosen);
-  const bool sorts = !wanted.keys.empty() && !ordered && !chosen.steps.empty() &&
+  const bool sorts = !wanted.keys.empty() && !chosen.steps.empty() &&
                      order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
-  estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts));
   estimates_.add_expected_work(chosen.cost * chosen.runs);
   note_missed_joins(hints, chosen.hints, &notifications_);
-  const bool may_join = !ordered && !wanted.of_page && !has_hints && std::ranges::count(done->edges, true) == 0;
+  const bool is_in_order = may_start_in_order && match_in_order(g, wanted, start, chosen, &order, done, s);
+  estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts && !is_in_order));
+  if (is_in_order) return;
+
+  std::optional<MatchState> early;  // a plan that leads to the first rows sooner
+  if (may_start_in_order) early = order.start_at_sort_key(*g, start, wanted, chosen);
+  else if (!wanted.distinct_items.empty()) early = order.choose_for_values(*g, start, wanted, chosen);
+  const bool may_join = !early && !wanted.of_page && !has_hints && std::ranges::count(done->edges, true) == 0;
   if (auto join = may_join ? choose_subquery_join(*g, chosen, *s, &order) : std::nullopt) {
     done->predicates.assign(done->predicates.size(), true);
     emit_subquery_join(g, chosen, &*join, &order, s);
     return;
   }
   filters(g, &done->predicates, s, false);
-  if (ordered && ordered->budget) emit_ordered(g, *ordered, chosen.steps, done, s);
-  else emit_steps(g, ordered ? ordered->steps : chosen.steps, done, s);
+  emit_steps(g, early ? early->steps : chosen.steps, done, s);
 }
 
-void MatchBuilder::emit_ordered(QueryGraph* g, const OrderedStart& ordered, const std::vector<MatchStep>& unordered,
-                                MatchDone* done, PlanStream* s) {
-  PlanStream first{.bound = s->bound, .runs = s->runs}, second = first;
-  MatchDone second_done = *done;
-  emit_steps(g, ordered.steps, done, &first);
-  emit_steps(g, unordered, &second_done, &second);
-  GRAFT_CHECK(done->predicates == second_done.predicates);
-  emit_fallback(first, second, {.budget = ordered.budget.value_or(0), .unindexed = ordered.steps[0].leaf.unindexed}, s);
-}
-
-void MatchBuilder::emit_fallback(PlanStream first, const PlanStream& second, SeekFallback fallback, PlanStream* s) {
-  GRAFT_CHECK(first.bound == second.bound);
-  PlanNode* leaf = first.top;
-  while (leaf->left != nullptr) leaf = leaf->left;
-  auto* seek = static_cast<PlanSeek*>(leaf);
-  seek->fallback = fallback;
-  seek->fallback.gave_up = draft_.new_slot(SlotKind::kValue);
-  PlanUnion* either = draft_.node<PlanUnion>();
-  either->fallback_of = seek;
-  either->left = first.top;
-  either->right = second.top;
-  std::ranges::set_difference(first.bound, s->bound, std::back_inserter(either->slots));
-  either->left_slots = either->right_slots = either->slots;
-  draft_.place(&first, either, second.rows);
-  apply(first, first.bound, s);
+void MatchBuilder::emit_fallback(PlanFallback* fallback, PlanStream left, const PlanStream& right, PlanStream* s) {
+  GRAFT_CHECK(left.bound == right.bound);
+  fallback->left = left.top;
+  fallback->right = right.top;
+  std::ranges::set_difference(left.bound, s->bound, std::back_inserter(fallback->slots));
+  draft_.place(&left, fallback, fallback->reason == PlanFallback::kLabels ? left.rows : right.rows);
+  apply(left, left.bound, s);
 }
 
 void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s) {
@@ -295,7 +291,7 @@ void MatchBuilder::emit_steps(QueryGraph* g, const std::vector<MatchStep>& steps
     PlanNode* top = emit_join(g, steps[i], done, s);
     if (steps[i].instead.empty()) continue;
     GRAFT_CHECK(top->op == PlanOp::kNodeHashJoin);  // only node hash joins have an alternative
-    auto* join = static_cast<PlanHashJoin*>(top);
+    auto* join = &top->as<PlanHashJoin>();
     PlanStream chain = begin;
     MatchDone chain_done = begin_done;
     emit_steps(g, steps[i].instead, &chain_done, &chain);
@@ -355,11 +351,11 @@ PlanNode* MatchBuilder::emit_join(QueryGraph* g, const MatchStep& step, MatchDon
   if (join->op != PlanOp::kCartesianProduct && step.build_right &&
       !has_side_effects(*join->left)) {  // a side that writes must run first
     std::swap(join->left, join->right);
-    auto* by_hash = static_cast<PlanHashJoin*>(join);
+    auto* by_hash = &join->as<PlanHashJoin>();
     std::swap(by_hash->left_key, by_hash->right_key);
     by_hash->keeps_table = is_deterministic(*by_hash->left);
   } else if (join->op != PlanOp::kCartesianProduct) {
-    static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
+    join->as<PlanHashJoin>().keeps_left_order = has_given_order(join->left);
   }
   s->bound.insert(right.bound.begin(), right.bound.end());
   draft_.place(s, join, step.rows);
@@ -414,7 +410,7 @@ bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<b
   GRAFT_CHECK(join->op == PlanOp::kValueHashJoin);
   join->left = s->top;
   join->right = right.top;
-  static_cast<PlanHashJoin*>(join)->keeps_left_order = has_given_order(join->left);
+  join->as<PlanHashJoin>().keeps_left_order = has_given_order(join->left);
   s->bound.insert(leaf.node);
   draft_.place(s, join, s->rows * right.rows * estimates_.selectivity(equalities));
   return true;
@@ -425,6 +421,7 @@ bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<b
 void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStream* s) {
   const LeafChoice& leaf = step.leaf;
   const double rows = std::max(s->rows, 1.0) * leaf.rows;
+  if (leaf.cover) return emit_covering_seek(g, leaf, s);
   if (leaf.op == PlanOp::kUnion) return emit_union(g, leaf, s);
   if (leaf.may_fail) return emit_seek_that_may_fail(g, leaf, s);
   if (leaf.edge >= 0 && leaf.op != PlanOp::kRelationshipScan)
@@ -453,7 +450,19 @@ void MatchBuilder::emit_leaf(const QueryGraph& g, const MatchStep& step, PlanStr
   if (leaf.op == PlanOp::kNodeIndexSeek) {
     PlanIndexSeek* seek = index_seek_of(leaf, *s);
     seek->entity = leaf.node;
-    return draft_.push_leaf(s, seek, rows);
+    SlotSet reads;
+    add_reads(*seek, &reads);
+    const bool repeats_for_paths =
+        s->runs > 1 && builder_.few_rows_wanted() && std::ranges::any_of(g.edges, is_long_path);
+    if (!repeats_for_paths || !reads.empty() || leaf.conflict_cost >= kScanConflictCost || leaf.rows > 1 ||
+        builder_.statement_writes() || !draft_.uses(Optimisation::kMemoize) || !is_deterministic(*seek))
+      return draft_.push_leaf(s, seek, rows);
+    PlanStream once{.bound = s->bound};  // the key is the same for all runs of the subquery
+    draft_.push_leaf(&once, seek, leaf.rows);
+    auto* cache = draft_.node<PlanMemoize>();
+    cache->results = {leaf.node};
+    draft_.push(&once, cache, leaf.rows);
+    return apply(once, once.bound, s);
   }
   PlanNodeScan* scan = draft_.node<PlanNodeScan>(leaf.op);
   scan->node = leaf.node;
@@ -495,7 +504,27 @@ void MatchBuilder::emit_seek_that_may_fail(const QueryGraph& g, const LeafChoice
   }
   others.bound = sought.bound;
   draft_.push(&others, distinct, sought.rows);
-  emit_fallback(sought, others, {.budget = SeekFallback::kNoBudget}, s);
+  auto* fallback = draft_.node<PlanFallback>(PlanFallback::kFailingKey);
+  PlanNode* bottom = sought.top;
+  while (bottom->left != nullptr) bottom = bottom->left;
+  auto& seek = bottom->as<PlanSeek>();
+  seek.gave_up = draft_.new_slot(SlotKind::kValue);
+  fallback->seek = &seek;
+  emit_fallback(fallback, sought, others, s);
+}
+
+void MatchBuilder::emit_covering_seek(const QueryGraph& g, const LeafChoice& leaf, PlanStream* s) {
+  PlanStream sought{.bound = s->bound}, scanned = sought;
+  MatchStep seek{.leaf = leaf};
+  seek.leaf.cover.reset();
+  emit_leaf(g, seek, &sought);
+  const PlanOp scan = leaf.labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan;
+  emit_leaf(
+      g, {.leaf = {.op = scan, .node = leaf.node, .rows = estimates_.nodes_with(leaf.labels), .labels = leaf.labels}},
+      &scanned);
+  auto* fallback = draft_.node<PlanFallback>(PlanFallback::kLabels);
+  fallback->cover = *leaf.cover;
+  emit_fallback(fallback, sought, scanned, s);
 }
 
 // All branches set the same slots.

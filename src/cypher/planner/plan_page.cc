@@ -33,7 +33,7 @@ bool has_own_values(const PlanNode* rows, SlotSet slots) {
   for (; rows->left != nullptr && has_trait(*rows, OperatorTraits::kNoRepeat); rows = rows->left) {
     if (rows->op != PlanOp::kProjection) continue;
     const SlotSet input(rows->left->available.begin(), rows->left->available.end());
-    for (const SlotExpr& item : static_cast<const PlanProjection*>(rows)->items) {
+    for (const SlotExpr& item : rows->as<PlanProjection>().items) {
       if (slots.erase(item.slot) > 0) slots.merge(slots_of(item.expression, input));
     }
   }
@@ -45,9 +45,8 @@ bool has_own_values(const PlanNode* rows, SlotSet slots) {
 Expr* collected_in(const Expr* list, const PlanNode* n) {
   for (; n != nullptr && list->kind == ExprKind::kVariable; n = n->left) {
     if (n->op != PlanOp::kProjection && n->op != PlanOp::kEagerAggregation) continue;
-    const std::vector<SlotExpr>& items = n->op == PlanOp::kProjection
-                                             ? static_cast<const PlanProjection*>(n)->items
-                                             : static_cast<const PlanAggregation*>(n)->aggregations;
+    const std::vector<SlotExpr>& items =
+        n->op == PlanOp::kProjection ? n->as<PlanProjection>().items : n->as<PlanAggregation>().aggregations;
     WorkMeter::steps(items.size());
     if (const auto item = std::ranges::find(items, list->slot, &SlotExpr::slot); item != items.end())
       list = item->expression;
@@ -66,18 +65,19 @@ void follow_to_origins(const PlanNode* top, const PlanNode* input, std::vector<O
     }
   };
   for (const PlanNode* n = top; n != nullptr && n != input; n = n->left) {
-    if (n->op == PlanOp::kProjection) follow(static_cast<const PlanProjection*>(n)->items);
-    if (n->op == PlanOp::kDistinct) follow(static_cast<const PlanDistinct*>(n)->grouping);
-    if (n->op == PlanOp::kEagerAggregation) follow(static_cast<const PlanAggregation*>(n)->grouping);
+    if (n->op == PlanOp::kProjection) follow(n->as<PlanProjection>().items);
+    if (n->op == PlanOp::kDistinct) follow(n->as<PlanDistinct>().grouping);
+    if (n->op == PlanOp::kEagerAggregation) follow(n->as<PlanAggregation>().grouping);
     if (n->op == PlanOp::kUnwind) {
-      const auto* unwind = static_cast<const PlanUnwind*>(n);
+      const auto* unwind = &n->as<PlanUnwind>();
       if (Expr* item = collected_in(unwind->list, n->left)) follow({{unwind->slot, item}});
     }
+    if (n->op == PlanOp::kFallback) continue;  // both sides have the same slots
     if (n->op != PlanOp::kUnion) {
       follow_to_origins(n->right, input, origins);
       continue;
     }
-    const auto* both = static_cast<const PlanUnion*>(n);
+    const auto* both = &n->as<PlanUnion>();
     std::vector<OrderKey> right;
     for (OrderKey& origin : *origins) {
       const auto place = std::ranges::find(both->slots, origin.slot) - both->slots.begin();
@@ -159,7 +159,7 @@ Expr* in_terms_of_origins(Expr* e, const Origins& columns, Arena* arena) {
 
 const PlanNode* input_that_gives_order(const PlanNode& n) {
   if (n.op == PlanOp::kNodeHashJoin || n.op == PlanOp::kValueHashJoin)
-    return static_cast<const PlanHashJoin&>(n).keeps_left_order ? n.left : n.right;
+    return n.as<PlanHashJoin>().keeps_left_order ? n.left : n.right;
   return n.op == PlanOp::kApply && has_at_most_one_row(n.left) ? n.right : n.left;
 }
 
@@ -191,7 +191,7 @@ struct ChosenOrders {
     bool found = false;
     for (; n != nullptr && !found; n = n->left) {
       WorkMeter::steps(1);
-      found = chooses_order(*n) || any_in(n->right);
+      found = chooses_order(*n) || (n->op != PlanOp::kFallback && any_in(n->right));
       each_expression(*n, [&](const Expr* e) { found = found || any_in(e); });
     }
     return found;
@@ -200,7 +200,7 @@ struct ChosenOrders {
 
 bool lists_endless_paths(const PlanNode* n) {
   for (; n != nullptr; n = n->left) {
-    const auto* search = n->op == PlanOp::kPathSearch ? static_cast<const PlanPathSearch*>(n) : nullptr;
+    const auto* search = n->op == PlanOp::kPathSearch ? &n->as<PlanPathSearch>() : nullptr;
     if (search != nullptr && search->selection.kind == PathSelection::kAll &&
         search->pattern.max_length() == kUnbounded)
       return true;
@@ -210,15 +210,6 @@ bool lists_endless_paths(const PlanNode* n) {
 }
 
 constexpr const char* kEndlessPaths = "The pattern has paths without an upper bound, which may be too many to sort";
-
-// Rows that differ only in other slots look the same to the later clauses, and so need no order.
-SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following) {
-  SlotSet slots = slots_read_by(following);
-  for (const NamedPath& path : g.paths) {
-    if (slots.contains(path.slot)) collect_slots(path.expression, &slots);
-  }
-  return slots;
-}
 
 // Entities sort by their ids.
 std::vector<OrderKey> order_with_id(std::vector<OrderKey> order) {
@@ -328,8 +319,11 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
   QueryGraph sorted =
       first_part_of(*g, static_cast<size_t>(std::ranges::count_if(g->edges, is_sorted)),
                     [&](Slot node) { return s->bound.contains(node) || draft_.clause_of(node) < after_sort; });
-  const WantedOrder wanted{
-      .keys = key.order, .rows = builder_.page_rows(), .of_page = true, .keeps_key = builder_.statement_writes()};
+  const WantedOrder wanted{.keys = key.order,
+                           .rows = builder_.page_rows(),
+                           .of_page = true,
+                           .keeps_key = builder_.statement_writes(),
+                           .ties = ties};
   const std::vector<OrderKey> order = order_with_id(key.order);
   ties.erase(order[0].slot);
   if (shares_page(s->top, key, s->bound)) {
@@ -382,29 +376,6 @@ void MatchBuilder::order_page_outside(const PlanNode* input, std::span<Clause* c
   if (is_union && lists_endless_paths(s->top)) return advise_order(key, kEndlessPaths);
   put_in_order(std::move(order), slots_read_by(following), s);
   ordered_pages_.try_emplace(s->top, key);
-}
-
-void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s) {
-  const SlotSet bound = s->bound;
-  for (const Slot slot : ties) {
-    if (bound.contains(slot)) keys.push_back({.slot = slot});
-  }
-  const ProvidedOrder provided = provide_order(s->top, keys);
-  if (provided.keys == keys.size() && provided.gave_up == kNoSlot) return;
-  auto* projection = draft_.node<PlanProjection>();
-  auto* sort = draft_.node<PlanSort>(provided.keys > 0 ? PlanOp::kPartialSort : PlanOp::kSort);
-  for (const OrderKey& key : keys) {
-    const Slot slot = key.access == nullptr ? key.slot : draft_.new_slot(SlotKind::kValue);
-    if (key.access != nullptr) projection->items.push_back({slot, expression_of(key, draft_.arena())});
-    sort->keys.push_back({slot});
-    s->bound.insert(slot);
-  }
-  sort->on_demand = draft_.uses(Optimisation::kTopRows);
-  sort->ordered_keys = provided.keys;
-  sort->gave_up = provided.gave_up;
-  if (!projection->items.empty()) draft_.push(s, projection, s->rows);
-  draft_.push(s, sort, s->rows);
-  s->bound = bound;
 }
 
 void MatchBuilder::advise_order(const PageKey& key, const std::string& reason) {

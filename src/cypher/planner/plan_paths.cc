@@ -141,7 +141,7 @@ bool merges_rows(std::span<Clause* const> clauses) {
   for (const Clause* clause : clauses) {
     if (clause->kind == ClauseKind::kUnwind) continue;
     if (clause->kind != ClauseKind::kWith && clause->kind != ClauseKind::kReturn) break;
-    const auto& c = static_cast<const ProjectionClause&>(*clause);
+    const auto& c = clause->as<ProjectionClause>();
     const auto aggregates = [](const ProjectionItem& item) { return contains_aggregation(item.expression); };
     if (c.distinct || std::ranges::any_of(c.items, aggregates) || (c.limit != nullptr && !c.order.empty())) return true;
   }

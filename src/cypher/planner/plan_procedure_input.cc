@@ -19,14 +19,14 @@ namespace {
 
 const ProcedureInfo* procedure_called_by(const Clause& clause, const ProcedureRegistry& procedures) {
   if (clause.kind != ClauseKind::kCallProcedure) return nullptr;
-  return procedures.find(static_cast<const CallProcedureClause&>(clause).name);
+  return procedures.find(clause.as<CallProcedureClause>().name);
 }
 
 bool contains_row_procedure(const Clause& clause, const ProcedureRegistry& procedures) {
   WorkMeter::steps(1);
   if (const ProcedureInfo* procedure = procedure_called_by(clause, procedures)) return is_row_procedure(*procedure);
   if (clause.kind != ClauseKind::kCallSubquery) return false;
-  return std::ranges::any_of(static_cast<const CallSubqueryClause&>(clause).query->parts, [&](const SingleQuery* part) {
+  return std::ranges::any_of(clause.as<CallSubqueryClause>().query->parts, [&](const SingleQuery* part) {
     return std::ranges::any_of(part->clauses, [&](const Clause* c) { return contains_row_procedure(*c, procedures); });
   });
 }
@@ -34,16 +34,15 @@ bool contains_row_procedure(const Clause& clause, const ProcedureRegistry& proce
 bool takes_one_row_at_a_time(const Clause& clause, const ProcedureRegistry& procedures) {
   if (const ProcedureInfo* procedure = procedure_called_by(clause, procedures))
     return procedure->mode == ProcedureMode::kRead || is_row_procedure(*procedure);
-  if (clause.kind == ClauseKind::kCallSubquery)
-    return static_cast<const CallSubqueryClause&>(clause).in_transactions == nullptr;
+  if (clause.kind == ClauseKind::kCallSubquery) return clause.as<CallSubqueryClause>().in_transactions == nullptr;
   if (clause.kind != ClauseKind::kWith) return clause.kind != ClauseKind::kLoadCsv && clause.kind != ClauseKind::kShow;
-  const auto& with = static_cast<const ProjectionClause&>(clause);
+  const auto& with = clause.as<ProjectionClause>();
   return !with.distinct && with.order.empty() && with.skip == nullptr && with.limit == nullptr &&
          std::ranges::none_of(with.items, contains_aggregation, &ProjectionItem::expression);
 }
 
 bool is_mandatory_match(const Clause* clause) {
-  return clause->kind == ClauseKind::kMatch && !static_cast<const MatchClause*>(clause)->optional;
+  return clause->kind == ClauseKind::kMatch && !clause->as<MatchClause>().optional;
 }
 
 void add_subqueries_within(const Expr* e, std::vector<const Expr*>* out) {
@@ -127,7 +126,7 @@ void PlanBuilder::matches_before_procedure(std::span<Clause* const> clauses, siz
   std::vector<Clause*> patterns;
   SlotSet bound = s->bound;
   for (size_t i = 0; i < matches; ++i) {
-    auto* match = static_cast<MatchClause*>(clauses[i]);
+    auto* match = &clauses[i]->as<MatchClause>();
     push_down_predicates(clauses.subspan(i, end - i), bound, &draft_);
     if (i + 1 == matches) tests = prepare_second_tests(match, bound, &draft_);
     else bound.merge(make_query_graph(match->patterns, nullptr, true, bound, &draft_).introduced);

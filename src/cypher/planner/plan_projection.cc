@@ -241,12 +241,12 @@ bool PlanBuilder::count_store(const PlanAggregation& aggregation, PlanStream* s)
   const Slot counted = e->kind == ExprKind::kFunction ? e->children[0]->slot : kNoSlot;
   PlanCountStore* count = nullptr;
   if (s->top->op == PlanOp::kAllNodesScan || (s->top->op == PlanOp::kNodeByLabelScan)) {
-    const auto* scan = static_cast<const PlanNodeScan*>(s->top);
+    const auto* scan = &s->top->as<PlanNodeScan>();
     if (counted != kNoSlot && counted != scan->node) return false;
     count = draft_.node<PlanCountStore>(PlanOp::kNodeCountFromCountStore);
     if (!scan->labels.empty()) count->label = scan->labels[0];
   } else if (s->top->op == PlanOp::kRelationshipScan) {
-    const auto* scan = static_cast<const PlanRelationshipScan*>(s->top);
+    const auto* scan = &s->top->as<PlanRelationshipScan>();
     if (!scan->directed || (counted != kNoSlot && counted != scan->relationship)) return false;
     count = draft_.node<PlanCountStore>(PlanOp::kRelationshipCountFromCountStore);
     count->types = scan->types;

@@ -1,6 +1,7 @@
 #include "cypher/planner/plan_builder.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/work_meter.h"
 #include "cypher/plan/plan_writes.h"
@@ -17,30 +18,33 @@ bool returns(const Query& q) { return q.parts[0]->clauses.back()->kind == Clause
 // Whether the clause ends the one before it early.
 bool limits(const Clause& c) {
   if (c.kind != ClauseKind::kWith && c.kind != ClauseKind::kReturn) return false;
-  const auto& p = static_cast<const ProjectionClause&>(c);
+  const auto& p = c.as<ProjectionClause>();
   return p.limit && p.order.empty() && !p.distinct &&
          std::none_of(p.items.begin(), p.items.end(),
                       [](const ProjectionItem& item) { return contains_aggregation(item.expression); });
 }
 
+bool has_skip(const Clause* c) {
+  return (c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn) && c->as<ProjectionClause>().skip != nullptr;
+}
+
 bool runs_for_each_row(const Clause& c) {
-  return c.kind == ClauseKind::kCallSubquery ||
-         (c.kind == ClauseKind::kMatch && static_cast<const MatchClause&>(c).optional);
+  return c.kind == ClauseKind::kCallSubquery || (c.kind == ClauseKind::kMatch && c.as<MatchClause>().optional);
 }
 
 bool is_union(const Clause& c) {
-  return c.kind == ClauseKind::kCallSubquery && static_cast<const CallSubqueryClause&>(c).query->parts.size() > 1;
+  return c.kind == ClauseKind::kCallSubquery && c.as<CallSubqueryClause>().query->parts.size() > 1;
 }
 
 // The condition that filters the rows of earlier clauses.
 Expr* where_of(const Clause& c) {
-  if (c.kind == ClauseKind::kMatch && !runs_for_each_row(c)) return static_cast<const MatchClause&>(c).where;
-  return c.kind == ClauseKind::kWith ? static_cast<const ProjectionClause&>(c).where : nullptr;
+  if (c.kind == ClauseKind::kMatch && !runs_for_each_row(c)) return c.as<MatchClause>().where;
+  return c.kind == ClauseKind::kWith ? c.as<ProjectionClause>().where : nullptr;
 }
 
 // Whether the clause may change the properties or labels of existing entities.
 bool may_overwrite(const Clause* c) {
-  if (c->kind == ClauseKind::kMerge) return !static_cast<const MergeClause*>(c)->on_match.empty();
+  if (c->kind == ClauseKind::kMerge) return !c->as<MergeClause>().on_match.empty();
   return c->kind == ClauseKind::kSet || c->kind == ClauseKind::kRemove || c->kind == ClauseKind::kForeach ||
          c->kind == ClauseKind::kCallSubquery || c->kind == ClauseKind::kCallProcedure;
 }
@@ -96,7 +100,7 @@ PlanStream PlanBuilder::union_query(const Query& q, const PlanStream& outer, con
     const Clause* last = q.parts[i]->clauses.back();
     for (const std::string& column : q.columns) {
       WorkMeter::steps(q.columns.size());
-      for (const ProjectionItem& item : static_cast<const ProjectionClause*>(last)->items) {
+      for (const ProjectionItem& item : last->as<ProjectionClause>().items) {
         if (item.name == column) slots.push_back(item.slot);
       }
     }
@@ -131,6 +135,8 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
   const double outer_page_rows = page_rows_;
   const PlanNode* const outer_rows_of_page = rows_of_page_outside_;
   const bool outer_between_updates = between_updates_;
+  const bool outer_skip_follows =
+      std::exchange(skip_follows_, skip_follows_ || std::ranges::any_of(part.clauses, has_skip));
   auto updates_left = std::ranges::count_if(part.clauses, may_overwrite);
   const auto all_updates = updates_left;
   std::vector<bool> procedure_inputs = find_procedure_inputs(part.clauses);
@@ -174,6 +180,7 @@ PlanStream PlanBuilder::single_query(SingleQuery& part, PlanStream s, const Slot
   page_rows_ = outer_page_rows;
   rows_of_page_outside_ = outer_rows_of_page;
   between_updates_ = outer_between_updates;
+  skip_follows_ = outer_skip_follows;
   return s;
 }
 
@@ -183,30 +190,30 @@ void PlanBuilder::clause(const Clause& c, PlanStream* s, const SlotSet& fixed) {
     case ClauseKind::kUse:
     case ClauseKind::kFinish: return;
     case ClauseKind::kMatch: {
-      draw_random_properties(static_cast<const MatchClause&>(c).patterns, s);
+      draw_random_properties(c.as<MatchClause>().patterns, s);
       const PlanNode* input = s->top;
-      match_.match(static_cast<const MatchClause&>(c), s);
+      match_.match(c.as<MatchClause>(), s);
       return defer_errors(&s->top, input, &draft_);
     }
-    case ClauseKind::kUnwind: return unwind(static_cast<const UnwindClause&>(c), s);
+    case ClauseKind::kUnwind: return unwind(c.as<UnwindClause>(), s);
     case ClauseKind::kWith:
     case ClauseKind::kReturn: {
-      const auto& projected = static_cast<const ProjectionClause&>(c);
+      const auto& projected = c.as<ProjectionClause>();
       skips_unsorted_rows_ |= projected.skip != nullptr && projected.order.empty();
       return projection(projected, s, fixed);
     }
     case ClauseKind::kCreate:
-    case ClauseKind::kInsert: return create(static_cast<const CreateClause&>(c), s);
-    case ClauseKind::kMerge: return merge(static_cast<const MergeClause&>(c), s);
-    case ClauseKind::kSet: return set(static_cast<const SetClause&>(c).items, false, s);
-    case ClauseKind::kRemove: return set(static_cast<const RemoveClause&>(c).items, true, s);
-    case ClauseKind::kDelete: return delete_clause(static_cast<const DeleteClause&>(c), s);
-    case ClauseKind::kForeach: return foreach_clause(static_cast<const ForeachClause&>(c), s, fixed);
-    case ClauseKind::kCallProcedure: return call_procedure(static_cast<const CallProcedureClause&>(c), s);
-    case ClauseKind::kCallSubquery: return call_subquery(static_cast<const CallSubqueryClause&>(c), s, fixed);
-    case ClauseKind::kPart: return use_part(static_cast<const PartClause&>(c), s);
-    case ClauseKind::kLoadCsv: return load_csv(static_cast<const LoadCsvClause&>(c), s);
-    case ClauseKind::kShow: return show(static_cast<const ShowClause&>(c).command, s, fixed);
+    case ClauseKind::kInsert: return create(c.as<CreateClause>(), s);
+    case ClauseKind::kMerge: return merge(c.as<MergeClause>(), s);
+    case ClauseKind::kSet: return set(c.as<SetClause>().items, false, s);
+    case ClauseKind::kRemove: return set(c.as<RemoveClause>().items, true, s);
+    case ClauseKind::kDelete: return delete_clause(c.as<DeleteClause>(), s);
+    case ClauseKind::kForeach: return foreach_clause(c.as<ForeachClause>(), s, fixed);
+    case ClauseKind::kCallProcedure: return call_procedure(c.as<CallProcedureClause>(), s);
+    case ClauseKind::kCallSubquery: return call_subquery(c.as<CallSubqueryClause>(), s, fixed);
+    case ClauseKind::kPart: return use_part(c.as<PartClause>(), s);
+    case ClauseKind::kLoadCsv: return load_csv(c.as<LoadCsvClause>(), s);
+    case ClauseKind::kShow: return show(c.as<ShowClause>().command, s, fixed);
   }
 }
 
@@ -346,8 +353,8 @@ void PlanBuilder::show(ShowCommand* c, PlanStream* s, const SlotSet& fixed) {
 
 PlanNode* PlanBuilder::command(Command& c, PlanStream* s, std::vector<std::pair<std::string, Slot>>* columns) {
   if (c.kind == CommandKind::kShow) {
-    show(static_cast<ShowCommand*>(&c), s, SlotSet{});
-    for (const YieldItem& item : static_cast<const ShowCommand&>(c).yields) columns->emplace_back(item.name, item.slot);
+    show(&c.as<ShowCommand>(), s, SlotSet{});
+    for (const YieldItem& item : c.as<ShowCommand>().yields) columns->emplace_back(item.name, item.slot);
     return s->top;
   }
   note_writes(QueryType::kSchema);

@@ -63,31 +63,6 @@ PathPattern* listed_pattern(const SearchSubclause& search, LabelExpr* labels, Pl
   return path;
 }
 
-// Whether the planner can find the ends of all such paths without enumerating them.
-bool has_reachable_ends(const PatternPart* part) {
-  const RelationshipPattern* r = part->relationship;
-  if (part->inner == nullptr && (r == nullptr || !r->var_length)) return true;
-  return (r != nullptr ? r->length : part->quantifier).min <= 1;
-}
-
-// The MATCH that an EXISTS or a pattern predicate consists of, or null.
-MatchClause* match_of_predicate(const Expr& e, PlanDraft* draft) {
-  MatchClause match;
-  if (e.kind == ExprKind::kExists && e.query != nullptr) {
-    const std::vector<Clause*>& clauses = e.query->parts[0]->clauses;
-    if (e.query->parts.size() != 1 || clauses.size() != 1 || clauses[0]->kind != ClauseKind::kMatch) return nullptr;
-    match = *static_cast<const MatchClause*>(clauses[0]);
-  } else if (is_one_of(&e, {ExprKind::kExists, ExprKind::kPatternExpression}) && e.pattern != nullptr) {
-    match.patterns = {e.pattern};
-    match.where = e.children.empty() ? nullptr : e.children[0];
-  } else {
-    return nullptr;
-  }
-  for (const PathPattern* path : match.patterns)
-    if (!std::ranges::all_of(path->parts, has_reachable_ends)) return nullptr;
-  return draft->node<MatchClause>(std::move(match));
-}
-
 Expr* conjunction_of(std::vector<Expr*> conjuncts, Arena* arena) {
   std::erase(conjuncts, nullptr);
   if (conjuncts.size() < 2) return conjuncts.empty() ? nullptr : conjuncts[0];
@@ -136,7 +111,7 @@ const SearchSubplans* PlanBuilder::search_subplans(const SearchSubclause& search
   plans->labels = searched_labels(search, draft_.catalog());
   if (plans->labels.empty()) plans->labels_slot = draft_.new_slot(SlotKind::kValue);
   if (const uint32_t shake = match_.options().shake; shake != 0)
-    plans->listed_per_hit = std::array<size_t, 3>{0, 1, 1 << 20}[shake % 3];
+    plans->turns = std::array<Turns, 3>{{{1, 1 << 30}, {1, 2000, 1}, {0, 1 << 30}}}[shake % 3];
   const PlanStream outer{.bound = slots_of(search.where, s->bound), .runs = s->runs * s->rows, .outer = s->top};
   plans->row_slots.assign(outer.bound.begin(), outer.bound.end());
 
@@ -184,7 +159,7 @@ void PlanBuilder::search_listing(const SearchSubclause& search, std::vector<Expr
     if (clauses[1] == nullptr || planned[i]->plan == nullptr || may_fail(*planned[i], draft_.plan().slots) ||
         merge_matches(&clauses, 0, inner.bound, estimates_, &draft_) == 0)
       continue;
-    match = static_cast<MatchClause*>(clauses[0]);
+    match = &clauses[0]->as<MatchClause>();
     conjuncts[i] = nullptr;
   }
   conjuncts.push_back(match->where);

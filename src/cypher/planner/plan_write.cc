@@ -310,8 +310,7 @@ void PlanBuilder::delete_clause(const DeleteClause& c, PlanStream* s) {
 
 static bool changes_only_computed_labels(const Clause& c) {
   if (c.kind != ClauseKind::kSet && c.kind != ClauseKind::kRemove) return false;
-  const std::vector<SetItem>& items =
-      c.kind == ClauseKind::kSet ? static_cast<const SetClause&>(c).items : static_cast<const RemoveClause&>(c).items;
+  const std::vector<SetItem>& items = c.kind == ClauseKind::kSet ? c.as<SetClause>().items : c.as<RemoveClause>().items;
   return items.size() == 1 && !items[0].dynamic_labels.empty() &&
          std::ranges::all_of(items[0].dynamic_labels, ignores_labels);
 }

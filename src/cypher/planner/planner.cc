@@ -16,16 +16,21 @@ PlannedStatement plan_statement(const Statement& statement, const Analysis& anal
                                 PlannerOptions options, const DataKnowledge& knowledge) {
   GRAFT_CHECK(!knowledge.fixed_graph || !analysis.effects.writes());
   PlanDraft draft(std::make_shared<Arena>(), analysis.slots, view.planning_catalog(), options);
-  CardinalityEstimator estimates(view, draft.catalog(), knowledge);
+  CardinalityEstimator estimates(view, draft.catalog(), knowledge, draft.arena());
   PlannedStatement out = PlanBuilder(&draft, &estimates, procedures, options, analysis.effects.writes())
                              .build(copy_tree(statement, draft.arena()));
+  PlanVerifier verifier(&draft, analysis.effects);
+  verifier.after_pass();
   if (options.uses(Optimisation::kKeyLookups)) add_key_lookups(&draft, estimates.statistics(), options);
-  if (options.optimise) PlanRewriter(&draft, estimates).run();
-  if (analysis.effects.writes()) EagerAnalysis(&draft.plan(), options.entity_parameters).run();
+  if (options.optimise) PlanRewriter(&draft, estimates, &verifier).run();
+  verifier.after_pass();
+  if (analysis.effects.writes()) {
+    EagerAnalysis(&draft.plan(), options.entity_parameters).run();
+    verifier.after_pass();
+  }
   mark_hidden_order(draft.plan().root);
   mark_index_candidates(&draft.plan());
   out.plan = draft.finish();
-  verify_plan(*out.plan, analysis.effects);
   out.counts_used = estimates.take_counts_used();
   out.samples_used = estimates.take_samples_used();
   out.proofs_used = estimates.take_proofs_used();

@@ -48,6 +48,7 @@ class RandomSeekTexts {
                              std::to_string(share) + " = " + std::to_string(random_() % share);
     if (share > 1 && random_() % 8 == 0) return some + expand(random_() % 2 == 0 ? " remove x.m" : " set x.t = S");
     if (share > 1 && random_() % 8 == 0) return some + " set x.m = " + odd;
+    if (share > 1 && random_() % 3 == 0) return some + " and x.t is :: list<any>" + expand(" set x.t = U");
     return some + expand(" set x.m = [E, E, E, E, E, E, E][x.id % 7], x.t = [L, L, [S, S], [1, 1, 1.0], []][x.id % 5]");
   }
 
@@ -70,7 +71,10 @@ class RandomSeekTexts {
         {'W',
          {"", "where P", "where P", "where P and P", "where x.a = S and P", "where x.a in L and x.b in L",
           "where x.a in L and x.b is not null", "where K C V and K C V and P", "where P or P",
-          "where P and exists { (z:N)-->() where z.id = x.id }", "where Q", "where Q", "where Q and P"}},
+          "where P and exists { (z:N)-->() where z.id = x.id }",
+          "where exists { (z:N {a: 1})-[*..2]->(y) where y = x }",
+          "where P and (x.a = S or exists { (z:N)-->(y) where z.a = S and id(y) = id(x) })", "where Q", "where Q",
+          "where Q and P"}},
         {'Q',  // keyset cursors
          {"(x.a > 1 or (x.a = 1 and x.b C V))", "(x.a < 1.0 or (1.0 = x.a and V C x.b))", "[x.a, x.b] C [1, V]",
           "x.a >= 1 and (x.a > 1 or x.b C V)", "[x.b, x.a, x.id] C ['a', 1, 30]", "[1, 1, 30] C [x.b, x.a, x.id]",
@@ -99,12 +103,14 @@ class RandomSeekTexts {
           "[m in [K] where m is :: map | m.k][0] C V"}},
         {'K', {"x.a", "x.a", "x.b"}},
         {'E', {"{x: S, year: S, t: L, in: {k: S}}", "{x: 1, t: S, in: null}", "{year: 2020, in: {}}", "{}", "null"}},
+        {'U', {"x.t + [S]", "[V] + x.t", "x.t[1..]", "x.t[..1] + [1] + x.t[2..]", "x.t + x.t[..1]"}},
         {'H', {"x.m.x", "x.m.year", "x.m.in.k", "x.m['x']"}},
         {'F', {"x.t", "x.t", "x.m.t"}},
         {'I',
          {"H = V", "H = V", "H = 2020", "H C V", "V C H", "H in L", "H starts with T", "H > V and H <= V", "V in F",
-          "V in F", "1 in F", "T in F", "x.id in F", "any(v in L where v in F)", "any(v in F where v in L)",
-          "any(v in F where V = v)", "any(v in F where v = [v, 1][1])"}},
+          "V in F", "1 in F", "T in F", "1 in x.t and V in x.t", "none(v in L where v in F)", "x.id in F",
+          "any(v in L where v in F)", "any(v in F where v in L)", "any(v in F where V = v)",
+          "any(v in F where v = [v, 1][1])"}},
         {'J', {"I", "I", "I", "I and I", "I and P", "(I or I)", "not (I)", "(I) is null"}},
         {'C', {"=", "<", "<=", ">", ">=", "<>"}},
         {'S',

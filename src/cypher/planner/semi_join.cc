@@ -13,7 +13,7 @@ namespace {
 const MatchClause* sole_match(const Query& query) {
   const std::vector<Clause*>& clauses = query.parts[0]->clauses;
   if (query.parts.size() != 1 || clauses.size() != 1 || clauses[0]->kind != ClauseKind::kMatch) return nullptr;
-  const auto* match = static_cast<const MatchClause*>(clauses[0]);
+  const auto* match = &clauses[0]->as<MatchClause>();
   return match->optional || !match->hints.empty() ? nullptr : match;
 }
 

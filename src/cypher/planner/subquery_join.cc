@@ -49,8 +49,8 @@ std::optional<MatchBuilder::SubqueryJoin> MatchBuilder::choose_subquery_join(con
                                                                              const MatchState& nested,
                                                                              const PlanStream& s, JoinOrder* order) {
   const double runs = s.runs * s.rows;
-  if (!estimates_.fixed_graph() || !draft_.chooses(Optimisation::kSubqueryJoins, runs > kRequiredGain) ||
-      !can_be_planned_as_join(g))
+  if (tests_each_row_ || !estimates_.fixed_graph() ||
+      !draft_.chooses(Optimisation::kSubqueryJoins, runs > kRequiredGain) || !can_be_planned_as_join(g))
     return std::nullopt;
   const SlotSet arguments = arguments_of(g, s.bound, draft_);
   double nested_cost = nested.cost * s.runs;

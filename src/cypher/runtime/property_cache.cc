@@ -45,6 +45,8 @@ struct PropertyCache::Entries {
 PropertyCache::PropertyCache(const QueryContext& context) : context_(context) {}
 PropertyCache::~PropertyCache() = default;
 
+void PropertyCache::clear() { entries_.reset(); }
+
 PropertyCache::Entries& PropertyCache::entries() {
   if (entries_ == nullptr) entries_ = std::make_unique<Entries>(context_);
   return *entries_;

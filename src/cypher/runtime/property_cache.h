@@ -26,6 +26,8 @@ class PropertyCache {
   // last.
   graph::Value find_map(graph::EntityKind entity, uint64_t id);
   void keep_map(graph::EntityKind entity, uint64_t id, const graph::Value& map);
+  // Call when reads go to another read set, which lacks the first reads of the cached values.
+  void clear();
 
  private:
   struct Entries;

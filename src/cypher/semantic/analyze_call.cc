@@ -133,7 +133,7 @@ void Analyzer::call_procedure(CallProcedureClause* c, Scope* scope, bool standal
 Scope Analyzer::importing_with(const SingleQuery& part, const Scope& outer) {
   const size_t first = !part.clauses.empty() && part.clauses[0]->kind == ClauseKind::kUse ? 1 : 0;
   if (part.clauses.size() <= first || part.clauses[first]->kind != ClauseKind::kWith) return {};
-  const auto* with = static_cast<const ProjectionClause*>(part.clauses[first]);
+  const auto* with = &part.clauses[first]->as<ProjectionClause>();
   if (with->spelling != ProjectionClause::kPlain) return {};
   Scope imported = with->star ? outer : Scope{};
   bool simple = !with->distinct && with->order.empty() && !with->skip && !with->limit && !with->where &&
@@ -154,7 +154,7 @@ Scope Analyzer::importing_with(const SingleQuery& part, const Scope& outer) {
 // Columns of a CALL { } need names that differ from those of outer variables.
 void Analyzer::check_subquery_result(const SingleQuery& part, const Scope& outer) {
   if (part.clauses.empty() || part.clauses.back()->kind != ClauseKind::kReturn) return;
-  const auto* result = static_cast<const ProjectionClause*>(part.clauses.back());
+  const auto* result = &part.clauses.back()->as<ProjectionClause>();
   if (result->items.empty()) fail("RETURN * is not allowed when there are no variables in scope", result->position);
   for (const ProjectionItem& item : result->items) {
     const Position position = item.has_alias ? item.alias_position : item.expression->position;
@@ -211,36 +211,36 @@ void Analyzer::command(Command* c) {
   };
   switch (c->kind) {
     case CommandKind::kCreateIndex: {
-      auto* create = static_cast<CreateIndexCommand*>(c);
+      auto* create = &c->as<CreateIndexCommand>();
       check(create->name_parameter);
       check(create->options);
       return;
     }
-    case CommandKind::kDropIndex: return check(static_cast<DropIndexCommand*>(c)->name_parameter);
+    case CommandKind::kDropIndex: return check(c->as<DropIndexCommand>().name_parameter);
     case CommandKind::kCreateConstraint: {
-      auto* create = static_cast<CreateConstraintCommand*>(c);
+      auto* create = &c->as<CreateConstraintCommand>();
       if (create->constraint_kind == graph::ConstraintKind::kCondition) create->keys = keys_of_condition(create->shape);
       check(create->name_parameter);
       check(create->options);
       return;
     }
-    case CommandKind::kDropConstraint: return check(static_cast<DropConstraintCommand*>(c)->name_parameter);
+    case CommandKind::kDropConstraint: return check(c->as<DropConstraintCommand>().name_parameter);
     case CommandKind::kGraphType:
-      for (CreateConstraintCommand* constraint : static_cast<GraphTypeCommand*>(c)->constraints) command(constraint);
+      for (CreateConstraintCommand* constraint : c->as<GraphTypeCommand>().constraints) command(constraint);
       return;
     case CommandKind::kShow: {
       Scope scope;
-      return show(static_cast<ShowCommand*>(c), &scope, Scope{});
+      return show(&c->as<ShowCommand>(), &scope, Scope{});
     }
     case CommandKind::kDatabase: {
-      const auto* database = static_cast<DatabaseCommand*>(c);
+      const auto* database = &c->as<DatabaseCommand>();
       for (Expr* e : {database->name, database->target, database->id, database->options, database->properties})
         check(e);
       for (const auto& [key, value] : database->changed_options) check(value);
       return;
     }
     case CommandKind::kAccess: {
-      const auto* access = static_cast<AccessCommand*>(c);
+      const auto* access = &c->as<AccessCommand>();
       for (Expr* name : access->users) check(name);
       for (Expr* name : access->roles) check(name);
       for (Expr* name : access->databases) check(name);

@@ -85,12 +85,12 @@ void Analyzer::append_part(SingleQuery* part, QueryRole end, Chain* chain) {
 void Analyzer::append_clauses(const SingleQuery& part, Chain* chain) {
   const bool standalone = out_.standalone_call && chain->role == QueryRole::kStatement;
   for (Clause* c : part.clauses) {
-    if (c->kind == ClauseKind::kMatch && static_cast<MatchClause*>(c)->search != nullptr) {
-      append_search(static_cast<MatchClause*>(c), chain);
+    if (c->kind == ClauseKind::kMatch && c->as<MatchClause>().search != nullptr) {
+      append_search(&c->as<MatchClause>(), chain);
       continue;
     }
     if (c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn) {
-      if (Clause* grouping = split_grouping(static_cast<ProjectionClause*>(c), &chain->scope, chain->fixed))
+      if (Clause* grouping = split_grouping(&c->as<ProjectionClause>(), &chain->scope, chain->fixed))
         chain->clauses.push_back(grouping);
     }
     clause(c, &chain->scope, chain->fixed, standalone);

@@ -65,7 +65,7 @@ void Analyzer::query(Query* q, const Scope& fixed, QueryRole role, const Scope* 
 
 ProjectionClause* result_of(const std::vector<Clause*>& clauses) {
   Clause* last = clauses.back();
-  return last->kind == ClauseKind::kReturn ? static_cast<ProjectionClause*>(last) : nullptr;
+  return last->kind == ClauseKind::kReturn ? &last->as<ProjectionClause>() : nullptr;
 }
 
 namespace {
@@ -114,7 +114,7 @@ void Analyzer::single_query(SingleQuery* part, Scope scope, const Scope& fixed, 
   if (procedures_.dialect() == Dialect::kTuGraph) rewrite_tugraph_dialect(part, whole, arena_);
   // CALL { } that returns nothing or EXISTS { } without RETURN: no columns
   if (standalone) {
-    CallProcedureClause* call = static_cast<CallProcedureClause*>(part->clauses[0]);
+    CallProcedureClause* call = &part->clauses[0]->as<CallProcedureClause>();
     if (call->yields.empty()) return;
     ProjectionClause* result = arena_->make<ProjectionClause>(ClauseKind::kReturn);
     result->position = call->position;
@@ -141,10 +141,10 @@ const char* clause_name(const Clause& c) {
   switch (c.kind) {
     case ClauseKind::kUse:
     case ClauseKind::kPart: return "USE";
-    case ClauseKind::kMatch: return static_cast<const MatchClause&>(c).optional ? "OPTIONAL MATCH" : "MATCH";
+    case ClauseKind::kMatch: return c.as<MatchClause>().optional ? "OPTIONAL MATCH" : "MATCH";
     case ClauseKind::kUnwind: return "UNWIND";
     case ClauseKind::kWith: {
-      const auto spelling = static_cast<const ProjectionClause&>(c).spelling;
+      const auto spelling = c.as<ProjectionClause>().spelling;
       return spelling == ProjectionClause::kLet ? "LET" : spelling == ProjectionClause::kFilter ? "FILTER" : "WITH";
     }
     case ClauseKind::kReturn: return "RETURN";
@@ -205,7 +205,7 @@ void Analyzer::check_in_transactions(const std::vector<Clause*>& clauses, QueryR
   bool written = false;
   for (const Clause* c : clauses) {
     written |= is_update(c->kind);
-    if (c->kind != ClauseKind::kCallSubquery || !static_cast<const CallSubqueryClause*>(c)->in_transactions) continue;
+    if (c->kind != ClauseKind::kCallSubquery || !c->as<CallSubqueryClause>().in_transactions) continue;
     if (role == QueryRole::kCall && inside_transactions_) fail("Nested " + what + " is not supported", c->position);
     if (role == QueryRole::kCall) fail(what + " nested in a regular CALL is not supported", c->position);
     if (role != QueryRole::kStatement) fail(what + " in a subquery expression is not supported", c->position);
@@ -221,11 +221,9 @@ void Analyzer::check_end(const SingleQuery& part, QueryRole role) {
   if (last.kind == ClauseKind::kReturn || last.kind == ClauseKind::kFinish || is_update(last.kind) ||
       role == QueryRole::kExists)
     return;
-  if (last.kind == ClauseKind::kCallSubquery &&
-      !returns_rows(*static_cast<const CallSubqueryClause&>(last).query->parts[0]))
-    return;
+  if (last.kind == ClauseKind::kCallSubquery && !returns_rows(*last.as<CallSubqueryClause>().query->parts[0])) return;
   if (last.kind == ClauseKind::kCallProcedure) {
-    const CallProcedureClause& call = static_cast<const CallProcedureClause&>(last);
+    const CallProcedureClause& call = last.as<CallProcedureClause>();
     const bool standalone = part.clauses.size() == 1 && role == QueryRole::kStatement;
     if (standalone || !call.has_yield) return;  // a procedure without results
   }
@@ -244,21 +242,21 @@ void Analyzer::clause(Clause* c, Scope* scope, const Scope& fixed, bool standalo
   switch (c->kind) {
     case ClauseKind::kUse:
     case ClauseKind::kPart: return;
-    case ClauseKind::kMatch: return match(static_cast<MatchClause*>(c), scope);
-    case ClauseKind::kUnwind: return unwind(static_cast<UnwindClause*>(c), scope);
+    case ClauseKind::kMatch: return match(&c->as<MatchClause>(), scope);
+    case ClauseKind::kUnwind: return unwind(&c->as<UnwindClause>(), scope);
     case ClauseKind::kWith:
-    case ClauseKind::kReturn: return projection(static_cast<ProjectionClause*>(c), scope, fixed);
+    case ClauseKind::kReturn: return projection(&c->as<ProjectionClause>(), scope, fixed);
     case ClauseKind::kCreate:
-    case ClauseKind::kInsert: return create(static_cast<CreateClause*>(c)->patterns, scope);
-    case ClauseKind::kMerge: return merge(static_cast<MergeClause*>(c), scope);
-    case ClauseKind::kSet: return set_items(&static_cast<SetClause*>(c)->items, *scope);
-    case ClauseKind::kRemove: return set_items(&static_cast<RemoveClause*>(c)->items, *scope);
-    case ClauseKind::kDelete: return delete_clause(static_cast<DeleteClause*>(c), *scope);
-    case ClauseKind::kForeach: return foreach_clause(static_cast<ForeachClause*>(c), *scope, fixed);
-    case ClauseKind::kCallProcedure: return call_procedure(static_cast<CallProcedureClause*>(c), scope, standalone);
-    case ClauseKind::kCallSubquery: return call_subquery(static_cast<CallSubqueryClause*>(c), scope);
-    case ClauseKind::kLoadCsv: return load_csv(static_cast<LoadCsvClause*>(c), scope);
-    case ClauseKind::kShow: return show(static_cast<ShowClause*>(c)->command, scope, fixed);
+    case ClauseKind::kInsert: return create(c->as<CreateClause>().patterns, scope);
+    case ClauseKind::kMerge: return merge(&c->as<MergeClause>(), scope);
+    case ClauseKind::kSet: return set_items(&c->as<SetClause>().items, *scope);
+    case ClauseKind::kRemove: return set_items(&c->as<RemoveClause>().items, *scope);
+    case ClauseKind::kDelete: return delete_clause(&c->as<DeleteClause>(), *scope);
+    case ClauseKind::kForeach: return foreach_clause(&c->as<ForeachClause>(), *scope, fixed);
+    case ClauseKind::kCallProcedure: return call_procedure(&c->as<CallProcedureClause>(), scope, standalone);
+    case ClauseKind::kCallSubquery: return call_subquery(&c->as<CallSubqueryClause>(), scope);
+    case ClauseKind::kLoadCsv: return load_csv(&c->as<LoadCsvClause>(), scope);
+    case ClauseKind::kShow: return show(c->as<ShowClause>().command, scope, fixed);
     case ClauseKind::kFinish: return;
   }
 }

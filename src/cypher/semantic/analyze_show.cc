@@ -194,7 +194,7 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
 
 // Commands about users, roles and databases are statements of their own.
 void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole role) {
-  const ShowCommand& c = *static_cast<const ShowClause*>(part.clauses[at])->command;
+  const ShowCommand& c = *part.clauses[at]->as<ShowClause>().command;
   const bool administrative = c.show == ShowKind::kDatabases || c.show == ShowKind::kAliases ||
                               c.show == ShowKind::kDroppedDatabases ||
                               (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);

@@ -145,7 +145,7 @@ bool Analyzer::names_own_graph(const UsedDatabase& used) {
 }
 
 void Analyzer::append_used(const SingleQuery& query, Chain* chain) {
-  const auto& use = static_cast<const UseClause&>(*query.clauses[0]);
+  const auto& use = query.clauses[0]->as<UseClause>();
   if (use.name != nullptr) {
     // A step after NEXT reads one graph for the whole table, so no column can choose that graph.
     Scope visible = chain->one_row ? chain->scope : chain->fixed;

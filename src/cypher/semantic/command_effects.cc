@@ -40,10 +40,10 @@ Effects effects_of(const Command& command) {
     case CommandKind::kCreateConstraint:
     case CommandKind::kGraphType:
     case CommandKind::kDropConstraint: return {Effect::kReadsGraph, Effect::kWritesGraph, Effect::kChangesSchema};
-    case CommandKind::kShow: return effects_of_show(static_cast<const ShowCommand&>(command).show);
+    case CommandKind::kShow: return effects_of_show(command.as<ShowCommand>().show);
     case CommandKind::kDatabase: return {Effect::kChangesDatabases};
     case CommandKind::kAccess: {
-      const bool own = static_cast<const AccessCommand&>(command).verb == AccessVerb::kChangeOwnPassword;
+      const bool own = command.as<AccessCommand>().verb == AccessVerb::kChangeOwnPassword;
       return {own ? Effect::kChangesOwnPassword : Effect::kChangesUsers};
     }
   }

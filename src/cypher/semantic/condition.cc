@@ -56,8 +56,8 @@ class ConditionTree {
     Statement statement = parse(text_, &arena_);
     first_key_slot = static_cast<Slot>(analyze(&statement, &arena_, *cyphers_own).slots.size());
     const std::vector<Clause*>& clauses = statement.query->parts[0]->clauses;
-    entity_ = static_cast<ProjectionClause*>(clauses.front())->items[0].slot;
-    add_conjuncts(static_cast<ProjectionClause*>(clauses.back())->items[0].expression);
+    entity_ = clauses.front()->as<ProjectionClause>().items[0].slot;
+    add_conjuncts(clauses.back()->as<ProjectionClause>().items[0].expression);
     if (keys.empty()) refuse_condition("constants alone");
   }
 

@@ -62,7 +62,7 @@ class Notifier {
         case ClauseKind::kRemove:
         case ClauseKind::kDelete:
         case ClauseKind::kForeach: return true;
-        case ClauseKind::kCallSubquery: return writes(*static_cast<const CallSubqueryClause*>(c)->query);
+        case ClauseKind::kCallSubquery: return writes(*c->as<CallSubqueryClause>().query);
         default: return false;
       }
     };
@@ -140,28 +140,25 @@ class Notifier {
 
   void clause(const Clause& c) {
     switch (c.kind) {
-      case ClauseKind::kMatch: return match(static_cast<const MatchClause&>(c));
-      case ClauseKind::kUnwind: return expression(static_cast<const UnwindClause&>(c).list);
+      case ClauseKind::kMatch: return match(c.as<MatchClause>());
+      case ClauseKind::kUnwind: return expression(c.as<UnwindClause>().list);
       case ClauseKind::kWith:
-      case ClauseKind::kReturn: return projection(static_cast<const ProjectionClause&>(c));
-      case ClauseKind::kSet: return items(static_cast<const SetClause&>(c).items);
-      case ClauseKind::kMerge:
-        items(static_cast<const MergeClause&>(c).on_create);
-        return items(static_cast<const MergeClause&>(c).on_match);
+      case ClauseKind::kReturn: return projection(c.as<ProjectionClause>());
+      case ClauseKind::kSet: return items(c.as<SetClause>().items);
+      case ClauseKind::kMerge: items(c.as<MergeClause>().on_create); return items(c.as<MergeClause>().on_match);
       case ClauseKind::kForeach:
-        for (const Clause* body : static_cast<const ForeachClause&>(c).body) clause(*body);
+        for (const Clause* body : c.as<ForeachClause>().body) clause(*body);
         return;
       case ClauseKind::kCallProcedure:
-        for (const Expr* e : static_cast<const CallProcedureClause&>(c).arguments) expression(e);
-        if (const SearchSubclause* search = static_cast<const CallProcedureClause&>(c).search)
-          expression(search->where);
-        return expression(static_cast<const CallProcedureClause&>(c).where);
+        for (const Expr* e : c.as<CallProcedureClause>().arguments) expression(e);
+        if (const SearchSubclause* search = c.as<CallProcedureClause>().search) expression(search->where);
+        return expression(c.as<CallProcedureClause>().where);
       case ClauseKind::kPart:
-        for (const Expr* e : static_cast<const PartClause&>(c).arguments) expression(e);
+        for (const Expr* e : c.as<PartClause>().arguments) expression(e);
         return;
-      case ClauseKind::kCallSubquery: return call(static_cast<const CallSubqueryClause&>(c));
+      case ClauseKind::kCallSubquery: return call(c.as<CallSubqueryClause>());
       case ClauseKind::kDelete:
-        for (const Expr* e : static_cast<const DeleteClause&>(c).expressions) expression(e);
+        for (const Expr* e : c.as<DeleteClause>().expressions) expression(e);
         return;
       default: return;
     }
@@ -207,8 +204,7 @@ class Notifier {
       std::vector<std::string> names;
       const std::vector<Clause*>& clauses = c.query->parts[0]->clauses;
       if (!clauses.empty() && clauses[0]->kind == ClauseKind::kWith) {  // the variables that it imports
-        for (const ProjectionItem& item : static_cast<const ProjectionClause*>(clauses[0])->items)
-          names.push_back(item.name);
+        for (const ProjectionItem& item : clauses[0]->as<ProjectionClause>().items) names.push_back(item.name);
       }
       const std::string use = "Use CALL (" + joined(names, ", ") + ") { ... }";
       deprecated("CALL subquery without a variable scope clause is now deprecated. " + use, c.position, "01N00",

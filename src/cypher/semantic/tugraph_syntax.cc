@@ -69,16 +69,14 @@ void merge_nodes_first(MergeClause* merge, std::vector<Clause*>* before, Arena* 
 void rewrite_dialect_clauses(std::vector<Clause*>* clauses, Arena* arena) {
   for (Clause* clause : std::exchange(*clauses, {})) {
     switch (clause->kind) {
-      case ClauseKind::kDelete: static_cast<DeleteClause*>(clause)->detach = true; break;
-      case ClauseKind::kSet: update_instead_of_replacing(&static_cast<SetClause*>(clause)->items); break;
+      case ClauseKind::kDelete: clause->as<DeleteClause>().detach = true; break;
+      case ClauseKind::kSet: update_instead_of_replacing(&clause->as<SetClause>().items); break;
       case ClauseKind::kWith:
-      case ClauseKind::kReturn: sort_nulls_first(static_cast<ProjectionClause*>(clause), arena); break;
-      case ClauseKind::kCallProcedure:
-        let_null_be_less(&static_cast<CallProcedureClause*>(clause)->where, arena);
-        break;
-      case ClauseKind::kForeach: rewrite_dialect_clauses(&static_cast<ForeachClause*>(clause)->body, arena); break;
+      case ClauseKind::kReturn: sort_nulls_first(&clause->as<ProjectionClause>(), arena); break;
+      case ClauseKind::kCallProcedure: let_null_be_less(&clause->as<CallProcedureClause>().where, arena); break;
+      case ClauseKind::kForeach: rewrite_dialect_clauses(&clause->as<ForeachClause>().body, arena); break;
       case ClauseKind::kMerge: {
-        auto* merge = static_cast<MergeClause*>(clause);
+        auto* merge = &clause->as<MergeClause>();
         update_instead_of_replacing(&merge->on_create);
         update_instead_of_replacing(&merge->on_match);
         merge_nodes_first(merge, clauses, arena);

@@ -183,6 +183,23 @@ std::vector<LoggedRead> ReadSet::take_log() {
   return std::exchange(log_, {});
 }
 
+ReadSet ReadSet::branch() const {
+  ReadSet branch;
+  branch.is_interactive_ = is_interactive_;
+  branch.earlier_words_ = earlier_words_ + terms_.words();
+  branch.earlier_ranges_ = earlier_ranges_ + ranges_.size();
+  return branch;
+}
+
+void ReadSet::adopt(ReadSet branch) {
+  for (const IndexRangeRead& range : std::exchange(branch.ranges_, {}))
+    read_index_range(range.index, range.low, range.high);
+  for (LoggedRead& logged : branch.log_) {
+    if (!terms_.contains(logged.term) && try_log(logged.term, logged.kind)) log_.back() = std::move(logged);
+  }
+  add(branch);
+}
+
 void ReadSet::read_whole(uint64_t term) { read(term, term); }
 
 void ReadSet::read_entity(uint64_t id, bool relationship) {

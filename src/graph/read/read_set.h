@@ -125,6 +125,9 @@ class ReadSet {
   bool has_read_whole_graph() const { return whole_graph_; }
   void add(const ReadSet& other);  // without its increments and its log
   void add(const LoggedRead& read);
+  // A branch collects reads that may turn out not to matter. They count only once adopt() has added them.
+  ReadSet branch() const;
+  void adopt(ReadSet branch);
   ReadSet take();                       // moves everything out but the increments, and empties the log
   void follow(const ReadSet& earlier);  // the reads that were taken before count towards this set's limits
 

@@ -257,6 +257,7 @@ class GraphView {  // many methods: every read passes here, so that read sets an
   uint64_t index_progress(IndexId index) const;
   double index_populated_percent(const IndexDefinition& index) const;
 
+  ReadSet* read_set() const { return read_set_.get(); }  // null: reads are not recorded
   void record_label_read(LabelId label_or_none) const;
   void record_type_read(TypeId type_or_none) const;
   RecordedRead record_index_read(IndexId index) const;  // the whole index

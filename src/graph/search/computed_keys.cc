@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <limits>
+#include <optional>
 
 #include "base/check.h"
 #include "graph/pages/btree.h"
@@ -24,6 +26,49 @@ bool add_computed_key(const Value& value, std::vector<std::string>* keys) {
   if (value.is_null() || (value.type() == ValueType::kFloat && std::isnan(value.as_float()))) return true;
   encode_index_key(value, &keys->emplace_back());
   return keys->back().size() + sizeof(uint64_t) < kMaxTreeKeyBytes;
+}
+
+// The items of the list that an index on items has keys for, or none if the property has no such list.
+std::span<const Value> indexed_items(const IndexDefinition& index, const Value& property) {
+  if (index.kind != IndexKind::kItems) return {};
+  const Value* value = &property;
+  for (const std::string& key : inner_path_of(index)) {
+    value = value->type() == ValueType::kMap ? value->find(key) : nullptr;
+    if (value == nullptr) return {};
+  }
+  return value->type() == ValueType::kList ? value->items() : std::span<const Value>();
+}
+
+bool has_short_key(const Value& item) {
+  return item.fits_word() || (item.type() == ValueType::kString && item.as_string().size() < kMaxTreeKeyBytes / 4);
+}
+
+std::vector<std::string> keys_missing_in(std::span<const Value> list, std::span<const Value> items) {
+  std::vector<std::string> keys;
+  for (const Value& item : items) {
+    if (std::ranges::none_of(list, [&](const Value& other) { return compare_order(item, other) == 0; }))
+      add_computed_key(item, &keys);
+  }
+  std::ranges::sort(keys);
+  keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  return keys;
+}
+
+// A long list mostly changes in one place. The keys of its other items then need not be made and sorted.
+std::optional<ChangedKeys> keys_of_small_change(std::span<const Value> before, std::span<const Value> after) {
+  constexpr size_t kFewItems = 8;
+  std::span<const Value> removed = before, added = after;
+  const auto same = static_cast<size_t>(std::ranges::mismatch(before, after, identical).in1 - before.begin());
+  removed = removed.subspan(same);
+  added = added.subspan(same);
+  while (!removed.empty() && !added.empty() && identical(removed.back(), added.back())) {
+    removed = removed.first(removed.size() - 1);
+    added = added.first(added.size() - 1);
+  }
+  if (before.empty() || after.empty() || removed.size() + added.size() > kFewItems ||
+      !std::ranges::all_of(before, has_short_key) || !std::ranges::all_of(added, has_short_key))
+    return std::nullopt;
+  return ChangedKeys{keys_missing_in(after, removed), keys_missing_in(before, added)};
 }
 
 }  // namespace
@@ -65,6 +110,16 @@ std::vector<std::string> computed_keys(const IndexDefinition& index, const Value
   std::ranges::sort(keys);
   keys.erase(std::ranges::unique(keys).begin(), keys.end());
   return keys;
+}
+
+ChangedKeys changed_keys(const IndexDefinition& index, const Value& before, const Value& after) {
+  if (auto small = keys_of_small_change(indexed_items(index, before), indexed_items(index, after)))
+    return *std::move(small);
+  const std::vector<std::string> old_keys = computed_keys(index, before), new_keys = computed_keys(index, after);
+  ChangedKeys changed;
+  std::ranges::set_difference(old_keys, new_keys, std::back_inserter(changed.removed));
+  std::ranges::set_difference(new_keys, old_keys, std::back_inserter(changed.added));
+  return changed;
 }
 
 }  // namespace graft::graph

@@ -28,4 +28,10 @@ Value irregular_key();
 // The encoded keys for a value of the index's property, sorted and distinct.
 std::vector<std::string> computed_keys(const IndexDefinition& index, const Value& property);
 
+// The keys that an entity loses and gains when that property changes, each sorted and distinct.
+struct ChangedKeys {
+  std::vector<std::string> removed, added;
+};
+ChangedKeys changed_keys(const IndexDefinition& index, const Value& before, const Value& after);
+
 }  // namespace graft::graph

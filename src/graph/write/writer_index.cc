@@ -116,11 +116,10 @@ void GraphWriter::change_index_entry(const IndexDefinition& index, const IndexKe
 
 void GraphWriter::change_computed_entries(const IndexDefinition& index, uint64_t id, const Value& old,
                                           const Value& value) {
-  const std::vector<std::string> before = computed_keys(index, old), after = computed_keys(index, value);
+  const ChangedKeys changed = changed_keys(index, old, value);
   IndexKey key;
   for (const bool add : {false, true}) {
-    for (const std::string& bytes : add ? after : before) {
-      if (std::ranges::binary_search(add ? before : after, bytes)) continue;
+    for (const std::string& bytes : add ? changed.added : changed.removed) {
       key.bytes = bytes;
       key.lengths.assign(1, bytes.size());
       change_index_entry(index, key, id, add);

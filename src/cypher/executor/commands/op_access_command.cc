@@ -34,8 +34,7 @@ constexpr size_t kLongestDatabaseName = 64;
 class AccessCommandOperator final : public Operator {
  public:
   AccessCommandOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
-        command_(static_cast<const AccessCommand&>(*static_cast<const PlanSchemaCommand&>(plan).command)) {}
+      : Operator(executor, plan), command_(plan.as<PlanSchemaCommand>().command->as<AccessCommand>()) {}
 
  private:
   void start() override { done_ = false; }

@@ -12,8 +12,7 @@ namespace {
 class DatabaseCommandOperator final : public Operator {
  public:
   DatabaseCommandOperator(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan),
-        command_(static_cast<const DatabaseCommand&>(*static_cast<const PlanSchemaCommand&>(plan).command)) {}
+      : Operator(executor, plan), command_(plan.as<PlanSchemaCommand>().command->as<DatabaseCommand>()) {}
 
  private:
   void start() override { done_ = false; }

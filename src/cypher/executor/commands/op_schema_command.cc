@@ -72,7 +72,7 @@ Value take_expiry(const IndexDefinition& index, Value* options) {
 class SchemaCommand final : public Operator {
  public:
   SchemaCommand(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), command_(*static_cast<const PlanSchemaCommand&>(plan).command) {}
+      : Operator(executor, plan), command_(*plan.as<PlanSchemaCommand>().command) {}
 
  private:
   void start() override { done_ = false; }
@@ -81,16 +81,14 @@ class SchemaCommand final : public Operator {
     if (done_) return nullptr;
     done_ = true;
     switch (command_.kind) {
-      case CommandKind::kCreateIndex: create_index(static_cast<const CreateIndexCommand&>(command_)); break;
-      case CommandKind::kDropIndex: drop_index(static_cast<const DropIndexCommand&>(command_)); break;
-      case CommandKind::kCreateConstraint:
-        create_constraint(static_cast<const CreateConstraintCommand&>(command_));
-        break;
+      case CommandKind::kCreateIndex: create_index(command_.as<CreateIndexCommand>()); break;
+      case CommandKind::kDropIndex: drop_index(command_.as<DropIndexCommand>()); break;
+      case CommandKind::kCreateConstraint: create_constraint(command_.as<CreateConstraintCommand>()); break;
       case CommandKind::kGraphType:
-        alter_graph_type(context(), static_cast<const GraphTypeCommand&>(command_),
+        alter_graph_type(context(), command_.as<GraphTypeCommand>(),
                          [&](const CreateConstraintCommand& constraint) { return definition_of(constraint); });
         break;
-      default: drop_constraint(static_cast<const DropConstraintCommand&>(command_)); break;
+      default: drop_constraint(command_.as<DropConstraintCommand>()); break;
     }
     return nullptr;
   }

@@ -42,19 +42,19 @@ namespace {
 class Show final : public Operator {
  public:
   Show(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), show_(static_cast<const PlanShow&>(plan)), out_(make_batch()) {
+      : Operator(executor, plan), show_(plan.as<PlanShow>()), out_(make_batch()) {
     std::vector<Slot> own;
     own.reserve(show_.fields.size());
     for (const auto& field : show_.fields) own.push_back(field.second);
     keep_ = slots_but(own);
-    for (const Expr* e : static_cast<const ShowCommand&>(*show_.command).names) names_.push_back(compile_expression(e));
+    for (const Expr* e : show_.command->as<ShowCommand>().names) names_.push_back(compile_expression(e));
   }
 
  private:
   void start() override {
     rows_.clear();
     given_ = 0;
-    load(static_cast<const ShowCommand&>(*show_.command));
+    load(show_.command->as<ShowCommand>());
   }
 
   void load(const ShowCommand& command) {

@@ -72,7 +72,7 @@ class HashJoin final : public Operator {
  public:
   HashJoin(Executor& executor, const PlanNode& plan)
       : Operator(executor, plan),
-        join_(static_cast<const PlanHashJoin&>(plan)),
+        join_(plan.as<PlanHashJoin>()),
         counts_left_(join_.weight != kNoSlot && !join_.keeps_left_order),
         counts_right_(join_.weight != kNoSlot && join_.keeps_left_order),
         out_(make_batch()),

@@ -17,7 +17,7 @@ namespace {
 class MultiwayJoin final : public Operator {
  public:
   MultiwayJoin(Executor& executor, const PlanNode& plan)
-      : Operator(executor, plan), join_(static_cast<const PlanMultiwayJoin&>(plan)), out_(make_batch()) {
+      : Operator(executor, plan), join_(plan.as<PlanMultiwayJoin>()), out_(make_batch()) {
     GRAFT_CHECK(join_.branches.size() == join_.steps.size() + 1);
     bindings_.nodes.assign(executor.slot_count(), graph::kNoId);
     bindings_.relationships.assign(executor.slot_count(), graph::kNoId);
@@ -173,6 +173,8 @@ class MultiwayJoin final : public Operator {
       if (times == 0) {
         if (depth_ == 0) active_ = false;
         else --depth_;
+        if (executor_.takes_turns()) hit(visible_work(context(), std::exchange(work_, 0)));
+        executor_.check_turn();
         continue;
       }
       const uint64_t weight = checked_product(checked_product(weights_[depth_], times), branches_weight(depth_ + 1));

@@ -25,7 +25,7 @@ constexpr double kVectorWork = 16;  // the work for a row in which two vectors a
 const PlanNode* streamed_input(const PlanNode& node) {
   if (!has_trait(node, OperatorTraits::kParallel)) return nullptr;
   if (node.op != PlanOp::kNodeHashJoin && node.op != PlanOp::kValueHashJoin) return node.left;
-  return static_cast<const PlanHashJoin&>(node).keeps_left_order ? nullptr : node.right.get();
+  return node.as<PlanHashJoin>().keeps_left_order ? nullptr : node.right.get();
 }
 
 bool runs_subquery(const Expr* e) {
@@ -70,9 +70,8 @@ PipelineScan scan_of(const graph::GraphView& view, const PlanNode& top) {
   while (const PlanNode* input = streamed_input(*leaf)) leaf = input;
   const bool nodes = leaf->op == PlanOp::kAllNodesScan || leaf->op == PlanOp::kNodeByLabelScan;
   if ((!nodes && leaf->op != PlanOp::kRelationshipScan) || scans_by_dynamic_name(*leaf)) return {};
-  if (nodes && static_cast<const PlanNodeScan*>(leaf)->ordered) return {};
-  const std::vector<Token>& names =
-      nodes ? static_cast<const PlanNodeScan*>(leaf)->labels : static_cast<const PlanRelationshipScan*>(leaf)->types;
+  if (nodes && leaf->as<PlanNodeScan>().ordered) return {};
+  const std::vector<Token>& names = nodes ? leaf->as<PlanNodeScan>().labels : leaf->as<PlanRelationshipScan>().types;
   const graph::EntityKind entity = nodes ? graph::EntityKind::kNode : graph::EntityKind::kRelationship;
   const graph::UnrecordedCounts counts(view);
   if (names.empty()) return {leaf, entity, graph::kNoToken, counts.entities(entity, graph::kNoToken)};

@@ -11,6 +11,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/mutex.h"
@@ -27,15 +28,19 @@ class SharedStates {
   // make() may take long, and may run pipelines of its own; other threads wait meanwhile.
   template <class T, class Make>
   std::shared_ptr<T> get(const void* owner, const Make& make) {
-    const MutexLock lock(mutex_);
+    std::optional<MutexLock> lock;
+    if (is_concurrent_) lock.emplace(mutex_);
     std::shared_ptr<void>& state = states_[owner];
     if (state == nullptr) state = make();
     return std::static_pointer_cast<T>(state);
   }
+  // While no helper runs, no lock is taken: a turn may end inside make(), and go on on another thread.
+  void set_concurrent(bool is_concurrent) { is_concurrent_ = is_concurrent; }
 
  private:
+  bool is_concurrent_ = true;
   Mutex mutex_;
-  std::map<const void*, std::shared_ptr<void>> states_ ABSL_GUARDED_BY(mutex_);
+  std::map<const void*, std::shared_ptr<void>> states_;
 };
 
 struct Morsel {
@@ -54,6 +59,7 @@ class Morsels {
   static std::unique_ptr<Morsels> of(Executor& executor, const PlanNode& top, const Argument& argument);
 
   size_t size() const { return morsels_.size(); }
+  SharedStates& shared() { return shared_; }
   Argument argument(size_t i) const { return {argument_.batch, argument_.row, &morsels_[i]}; }
 
  private:

@@ -23,7 +23,8 @@ void PipelineBreaker::read_input() {
   spilled_ = false;
   const std::unique_ptr<Morsels> morsels = Morsels::of(executor_, *plan_node_.left, argument());
   if (morsels == nullptr) return drain();
-  if (!works_in_parts() || !has_pure_expressions(plan_node_)) {
+  // The parts are read in one go, whereas a turn may end between two calls of a reader.
+  if (!works_in_parts() || !has_pure_expressions(plan_node_) || executor_.takes_turns()) {
     PipelineReader input(executor_, *plan_node_.left);
     input.open(left(), argument());
     while (Batch* batch = input.pull()) take(*batch, batch->rows());

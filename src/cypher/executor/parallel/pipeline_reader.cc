@@ -20,6 +20,7 @@ void PipelineReader::open(Operator& input, const Argument& argument) {
   const bool has_help = processors != nullptr && processors->threads_per_loop() > 1;
   morsels_ = has_help ? Morsels::of(executor_, plan_, argument) : nullptr;
   if (morsels_ == nullptr) return input.open(argument);
+  morsels_->shared().set_concurrent(false);
   team_ = std::make_unique<Team>(executor_, plan_);
   ready_.clear();
   given_ = next_morsel_ = 0;
@@ -45,6 +46,7 @@ Batch* PipelineReader::pull() {
     if (next_morsel_ == morsels_->size()) return nullptr;
     if (overflowed_ || streamed_rows_ > kFewRowsPerMorsel) open_next_morsel();
     else run_ahead();
+    executor_.check_turn();
   }
 }
 
@@ -55,7 +57,11 @@ void PipelineReader::run_ahead() {
   const QueryContext& context = executor_.context();
   const size_t max_heap_bytes = context.memory().heap_held() + std::min(kMaxBytesAhead, context.memory().budget() / 8);
   const size_t first = next_morsel_;
-  std::vector<Output> outputs(std::min(morsels_->size() - first, kMorselsAheadPerThread * team_->size()));
+  // A turn cannot end while the helpers run, so they may at most double the work that has been done.
+  const size_t most = executor_.takes_turns() ? first : SIZE_MAX;
+  std::vector<Output> outputs(std::min({morsels_->size() - first, kMorselsAheadPerThread * team_->size(), most}));
+  morsels_->shared().set_concurrent(true);
+  const absl::Cleanup alone_again = [&] { morsels_->shared().set_concurrent(false); };
   team_->run(
       outputs.size(), [&](size_t thread, size_t i) { outputs[i] = run_morsel(thread, first + i, max_heap_bytes); },
       [&](size_t i) {

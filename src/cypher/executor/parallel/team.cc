@@ -27,6 +27,10 @@ Operator& Team::operator_of(size_t thread) {
 void Team::run(size_t items, const std::function<void(size_t, size_t)>& produce,
                const std::function<bool(size_t)>& consume) {
   std::vector<std::vector<OperatorCounters>> counters(statement_.profiling() ? items : 0);
+  // No turn may end while helpers run.
+  const Executor::Turn turn = statement_.turn();
+  statement_.turn().end = UINT64_MAX;
+  const absl::Cleanup resume_turn = [&] { statement_.turn() = turn; };
   bool interrupted = false;
   env::ParallelLoop loop;
   loop.items = items;

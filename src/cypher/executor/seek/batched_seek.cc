@@ -14,7 +14,7 @@ namespace graft::cypher {
 std::unique_ptr<BatchedSeek> BatchedSeek::make(Executor& executor, const PlanNode& plan) {
   const PlanNode& right = without_fallback(plan);
   if (right.op != PlanOp::kNodeIndexSeek || executor.context().options().row_by_row) return nullptr;
-  const auto& seek = static_cast<const PlanIndexSeek&>(right);
+  const auto& seek = right.as<PlanIndexSeek>();
   const auto is_equality = [](const SeekKey& key) { return key.kind == SeekKind::kEqual && is_repeatable(key.lower); };
   if (seek.index_kind != graph::IndexKind::kRange || seek.descending || seek.keys.empty() ||
       !std::ranges::all_of(seek.keys, is_equality))

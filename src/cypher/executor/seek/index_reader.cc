@@ -135,7 +135,7 @@ bool IndexReader::open(const Frame& frame) {
   HeldError error;
   const bool failed = !error.attempt([&] { may_match = evaluate_keys(frame); });
   if (!defers_errors_) error.throw_if_any();
-  if (failed && seek_.fallback.gave_up != kNoSlot) return false;
+  if (failed && seek_.gave_up != kNoSlot) return false;
   reads_candidates_ = !failed && graph::has_computed_keys(seek_.index_kind);
   if (reads_candidates_) open_candidates(may_match);
   else if (may_match) open_entities(failed);
@@ -149,6 +149,26 @@ void IndexReader::open_candidates(bool may_match) {
   chosen_.assign(choices_.size(), 0);
   more_ = may_match;
   returned_ = {};
+  if (may_match && seek_.keys[0].needs_all_values) keep_rarest_value();
+}
+
+// Reads the entries of all values in turns, until those of one value end.
+void IndexReader::keep_rarest_value() {
+  const graph::GraphView view = context_.view().unrecorded();
+  List& values = choices_[0];
+  // A value with two stored forms may have its entries under either.
+  if (values.size() == 1 || std::ranges::any_of(values, [](const Value& v) { return v.type() == ValueType::kBytes; }))
+    return;
+  std::vector<std::unique_ptr<graph::NodeCursor>> cursors;
+  std::array<uint64_t, 16> ids{};
+  for (size_t turn = 0;; ++turn) {
+    context_.tick();
+    const size_t at = turn % values.size();
+    if (at == cursors.size()) cursors.push_back(view.index_seek(seek_.index, {&values[at], 1}));
+    if (cursors[at]->next(ids) > 0) continue;
+    values = {Value(values[at])};
+    return;
+  }
 }
 
 size_t IndexReader::read_candidates(size_t most, std::vector<uint64_t>* ids) {
@@ -395,7 +415,9 @@ bool IndexReader::has_fewer_entries_than_seeks() const {
 std::unique_ptr<graph::NodeCursor> IndexReader::all_with_prefix() const {
   const graph::GraphView& view = context_.view();
   if (prefix_.empty()) return view.index_range(seek_.index, nullptr, nullptr, seek_.descending);
-  if (!seek_.descending || prefix_.size() == seek_.properties.size()) return view.index_seek(seek_.index, prefix_);
+  // Equal entries tie. They have to descend by their ids only if the rows of a fallback do.
+  if (!seek_.descending || (prefix_.size() == seek_.properties.size() && seek_.gave_up == kNoSlot))
+    return view.index_seek(seek_.index, prefix_);
   const IndexBound lower{prefix_, true}, upper{prefix_, true};
   return view.index_range(seek_.index, &lower, &upper, true);
 }

@@ -63,6 +63,7 @@ class IndexReader {
 
   void open_entities(bool failed);
   void open_candidates(bool may_match);
+  void keep_rarest_value();
   size_t read_candidates(size_t most, std::vector<uint64_t>* ids);
   void open_runs();
   void advance_run(Run run);

@@ -136,6 +136,7 @@ void AccessPaths::node_leaves(const QueryGraph& g, Slot node, const MatchState& 
   const size_t first = out->size();
   out->push_back(best);
   if (use_indexes_) index_leaves(g, node, graph::EntityKind::kNode, labels, state, out);
+  if (use_indexes_ && unions_open_ == 0) covering_leaves(g, best, labels, state, out);
   union_leaves(g, node, -1, state, out);
   LeafChoice by_id;
   by_id.op = PlanOp::kNodeByIdSeek;

@@ -14,9 +14,6 @@
 
 namespace graft::cypher {
 
-// Of an entity that an index leads to, relative to one in a scan: that reads pages in their order, on several threads.
-inline constexpr double kIndexOrderCost = 4;
-
 class AccessPaths {
  public:
   // arena: for the expressions of unions.
@@ -53,6 +50,12 @@ class AccessPaths {
   void add_cursor(const QueryGraph& g, Slot entity, const MatchState& state, LeafChoice* leaf) const;
   void estimate_seek(const QueryGraph& g, LeafChoice* leaf) const;
   double sampled_rows(const QueryGraph& g, const LeafChoice& leaf) const;
+
+  // ---- The indexes of other labels (covering_seeks.cc)
+  void covering_leaves(const QueryGraph& g, const LeafChoice& scan, const std::vector<std::string>& labels,
+                       const MatchState& state, std::vector<LeafChoice>* out) const;
+  std::optional<LeafChoice> seek_under(graph::LabelId label, const QueryGraph& g, Slot node,
+                                       const MatchState& state) const;
 
   // ---- Unions (seek_unions.cc)
   void union_leaves(const QueryGraph& g, Slot entity, int edge, const MatchState& state, std::vector<LeafChoice>* out);

@@ -182,7 +182,18 @@ double CardinalityEstimator::average_degree(const std::vector<std::string>& labe
   return out;
 }
 
+// A search for shortest paths reads each relationship at most once, however many paths there are.
+double CardinalityEstimator::reach_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const {
+  GraphEdge step = e.inner->edges[0];
+  step.slot = e.slot;
+  const double relationships = average_degree({}, e.types, e.direction) * nodes_with({});
+  const bool has_countless_paths =
+      step.kind != EdgeKind::kSimple && step_from(step, reversed ? e.to : e.from) && !sampled_paths(g, step, reversed);
+  return std::max(1.0, has_countless_paths ? relationships : std::min(relationships, degree_from(g, step, reversed)));
+}
+
 double CardinalityEstimator::degree_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const {
+  if (e.kind == EdgeKind::kSelected && e.inner->edges.size() == 1) return reach_from(g, e, reversed);
   const double hub = hub_factor(g, e, reversed ? e.to : e.from);
   if (const auto paths = sampled_paths(g, e, reversed)) return paths->visited * hub;
   graph::Direction direction = e.direction;

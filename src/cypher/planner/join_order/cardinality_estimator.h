@@ -32,8 +32,14 @@ struct DataKnowledge {
 // Estimates how many rows the parts of a pattern have, from the counts of the graph and from samples.
 class CardinalityEstimator {
  public:
-  CardinalityEstimator(const graph::GraphView& view, const graph::Catalog& catalog, const DataKnowledge& knowledge)
-      : statistics_(view), catalog_(catalog), knowledge_(knowledge), restricted_(view.access() != nullptr) {}
+  // arena: for the predicates of samples, which stay with the plan.
+  CardinalityEstimator(const graph::GraphView& view, const graph::Catalog& catalog, const DataKnowledge& knowledge,
+                       Arena* arena)
+      : statistics_(view),
+        catalog_(catalog),
+        knowledge_(knowledge),
+        arena_(arena),
+        restricted_(view.access() != nullptr) {}
   const Statistics& statistics() const { return statistics_; }
   bool fixed_graph() const { return knowledge_.fixed_graph; }
   bool restricted() const { return restricted_; }
@@ -104,8 +110,8 @@ class CardinalityEstimator {
 
   // ---- Values that pass from clause to clause (value_estimates.cc)
   // Remembers that `slot` holds the value of the expression. group_rows: the rows in a group, for collect().
-  void note_value(Slot slot, const Expr* value, double group_rows = 1);
-  void note_item(Slot slot, const Expr* list);
+  void note_value(Slot slot, Expr* value, double group_rows = 1);
+  void note_item(Slot slot, Expr* list);
   std::optional<double> list_length(const Expr* list) const;
   // The number of different values that the expression has in the whole graph.
   std::optional<double> distinct_values(const Expr* e) const;
@@ -124,6 +130,11 @@ class CardinalityEstimator {
     Slot item = kNoSlot;  // a variable that ranges over the same entities as the items
   };
 
+  double reach_from(const QueryGraph& g, const GraphEdge& e, bool reversed) const;
+  // The expression, with the variables that only stand for parameters replaced by their definitions. An item of a list
+  // is represented by the first one.
+  Expr* in_terms_of_parameters(Expr* e) const;
+  void note_parameter_alias(Slot slot, Expr* value);
   std::optional<ListEstimate> list_of(const Expr* e) const;
   void note_alias(Slot slot, Slot original);
   std::optional<double> distinct_property_values(Slot entity, const std::string& name) const;
@@ -148,12 +159,15 @@ class CardinalityEstimator {
   Statistics statistics_;
   const graph::Catalog& catalog_;
   const DataKnowledge knowledge_;
+  Arena* const arena_;
   const bool restricted_;
   double cost_at_stake_ = 0, expected_work_ = 0;
   std::map<Slot, Domain> domains_;
   std::map<Slot, ListEstimate> lists_;
   std::map<Slot, const Expr*> definitions_;
-  std::map<Slot, SampledFilter> keys_;                           // of the nodes that an index finds by a key
+  std::map<Slot, Expr*> parameter_aliases_;
+  SlotSet item_aliases_;                // those of them in which the first item of a list stands for all
+  std::map<Slot, SampledFilter> keys_;  // of the nodes that an index finds by a key
   mutable std::map<std::pair<Slot, Slot>, double> hub_factors_;  // by edge and node
   mutable std::vector<SampleUsed> samples_used_;
   mutable std::vector<LabelProof> proofs_used_;

@@ -89,7 +89,7 @@ void AccessPaths::estimate_seek(const QueryGraph& g, LeafChoice* leaf) const {
     if (key.kind == SeekKind::kEqual || key.kind == SeekKind::kIn) ++equal_keys;
     else if (key.kind != SeekKind::kExists)
       leaf->rows *= key.kind == SeekKind::kRange && !(key.lower && key.upper) ? 0.3 : 0.1;
-    if (key.kind == SeekKind::kIn) leaf->rows *= estimates_.list_length(key.lower).value_or(3);
+    if (key.kind == SeekKind::kIn && !key.needs_all_values) leaf->rows *= estimates_.list_length(key.lower).value_or(3);
   }
   if (equal_keys > 0) leaf->rows *= equal_keys == index.keys.size() ? 1 / distinct : std::pow(distinct, -0.5);
   if (equal_keys > 0)
@@ -161,7 +161,7 @@ bool AccessPaths::computed_leaf(const QueryGraph& g, Slot entity, const graph::I
   const auto known = [&](const Expr* value) { return is_repeatable(value) && value_known(value, entity, g, state); };
   KeyConditions conditions(all, entity, catalog_.property_key_name(index.keys[0]), known, graph::inner_path_of(index));
   SeekKey key;
-  const bool seeks = index.kind == graph::IndexKind::kItems ? conditions.by_items(&key)
+  const bool seeks = index.kind == graph::IndexKind::kItems ? conditions.by_items(&key, arena_)
                                                             : conditions.by_values(&key) || conditions.by_bounds(&key);
   if (!seeks) return false;
   leaf->keys.push_back(std::move(key));

@@ -76,13 +76,18 @@ bool JoinOrder::is_better_next(const MatchState& a, const MatchState& b, const M
   return rank(a) < rank(b);
 }
 
+MatchState ready_for(const QueryGraph& g, MatchState start) {
+  start.edge_done.resize(g.edges.size());
+  start.predicate_done.clear();
+  for (const GraphPredicate& p : g.predicates) start.predicate_done.push_back(all_bound(p.needs, start.bound));
+  return start;
+}
+
 MatchState JoinOrder::choose(const QueryGraph& g, MatchState start) {
   start.edge_done.resize(g.edges.size());
   start.predicate_done.resize(g.predicates.size());
   if (options_.uses(Optimisation::kJoinOrder) && !planned_as_written(g)) {
-    MatchState exact = start;
-    for (size_t i = 0; i < g.predicates.size(); ++i)
-      exact.predicate_done[i] = all_bound(g.predicates[i].needs, start.bound);
+    MatchState exact = ready_for(g, start);
     if (choose_exactly(g, &exact)) return exact;
   }
   return choose_greedily(g, std::move(start));
@@ -95,6 +100,11 @@ bool JoinOrder::choose_exactly(const QueryGraph& g, MatchState* state) {
     const JoinPart next = part_within_reach(g, *state, state->bound);
     if (next.edges.size() > most_edges) return false;
     if (!next.edges.empty()) {
+      // A test for each row may have to follow very many paths from the row's node to find the one with a key.
+      const auto is_path = [&](int edge) { return is_long_path(g.edges[static_cast<size_t>(edge)]); };
+      const bool hinted = inputs_.goal.hints != nullptr && !inputs_.goal.hints->empty();
+      if (inputs_.goal.few_rows && !hinted && next.edges.size() > 1 && std::ranges::any_of(next.edges, is_path))
+        bind_keys(g, next.nodes, false, state);
       const MatchState before = *state;
       if (!JoinSearch(inputs_, g, before, next).run(state)) return false;
       state->has_input = true;

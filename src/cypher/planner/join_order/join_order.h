@@ -11,10 +11,14 @@
 
 namespace graft::cypher {
 
-// Steps that find the matches in an order in which a LIMIT ends them early, such as that of an ORDER BY.
+// A plan that finds the matches in the order of an ORDER BY, so that a LIMIT ends it early.
 struct OrderedStart {
-  std::vector<MatchStep> steps;
-  std::optional<uint64_t> budget;  // see SeekFallback; none: it needs no fallback
+  MatchState plan;
+  LeafChoice leaf;       // the step that has the order
+  double share = 1;      // of the plan's work that is expected to lead to the page
+  double cost = 0;       // of that share, and of the further conflicts
+  bool is_best = false;  // it is also the best plan for all matches
+  bool is_safe = false;  // it finds all matches, and does not cost much more than the best plan if it has to
 };
 
 // Made for one MATCH.
@@ -29,12 +33,21 @@ class JoinOrder {
   JoinOrder& operator=(const JoinOrder&) = delete;
   // start: the bindings before the MATCH, the row count, and the number of executions.
   MatchState choose(const QueryGraph& g, MatchState start);
-  // None: `unordered`, which choose() has returned, and a sort cost less (ordered_start.cc).
-  std::optional<OrderedStart> choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
-                                             const MatchState& unordered);
-  // None: `for_all`, which choose() has returned, is also the better way to the first values (ordered_start.cc).
-  std::optional<OrderedStart> choose_for_values(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
-                                                const MatchState& for_all);
+
+  // ---- Starts for a page (ordered_start.cc). `unordered` and `for_all` are what choose() has returned.
+  std::optional<OrderedStart> cheapest_in_order(const QueryGraph& g, const MatchState& start, const WantedOrder& wanted,
+                                                const MatchState& unordered, bool must_be_safe);
+  // Binds the entity of the first sort key early, although not in its order. None: that would not pay.
+  std::optional<MatchState> start_at_sort_key(const QueryGraph& g, const MatchState& before, const WantedOrder& wanted,
+                                              const MatchState& unordered);
+  // None: `for_all` is also the better way to the first values of a DISTINCT.
+  std::optional<MatchState> choose_for_values(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
+                                              const MatchState& for_all);
+  // The plan from the cheapest seek of a value, other than in the index or by the scan of `avoided`. None: there is
+  // none.
+  std::optional<MatchState> start_at_other_key(const QueryGraph& g, const MatchState& start, const LeafChoice& avoided);
+  // Continues from the bound entities without a join, and so keeps the order of the rows.
+  MatchState continue_in_order(const QueryGraph& g, MatchState state);
   // The share of the leaf's rows that lead to the wanted ones, if matches are spread evenly. 0: it has another order.
   double share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted, double matches) const;
 
@@ -45,8 +58,8 @@ class JoinOrder {
   void consider_apart(const QueryGraph& g, const MatchState& before, const JoinPart& part, MatchState* after);
 
   // ---- ordered_start.cc
-  std::optional<OrderedStart> start_at_sort_key(const QueryGraph& g, const MatchState& start, const WantedOrder& wanted,
-                                                const MatchState& unordered);
+  // Finds those of the nodes that a value singles out. certain: a constraint or an id has to guarantee that.
+  void bind_keys(const QueryGraph& g, const std::vector<Slot>& nodes, bool certain, MatchState* state);
   double apply_steps(const QueryGraph& g, const std::vector<MatchStep>& steps, const SlotSet& slots, MatchState* state);
 
   // ---- greedy_order.cc
@@ -60,6 +73,9 @@ class JoinOrder {
   AccessPaths paths_;
   const JoinInputs inputs_;
 };
+
+// Marks the predicates that read only bound slots as done.
+MatchState ready_for(const QueryGraph& g, MatchState start);
 
 // Patterns with more than 60 relationships or 120 nodes are planned in the order in which they are written.
 inline bool planned_as_written(const QueryGraph& g) { return g.edges.size() > 60 || g.nodes.size() > 120; }

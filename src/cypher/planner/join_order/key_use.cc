@@ -19,24 +19,24 @@ class KeyUse {
   bool is_in(const Clause& clause) {
     WorkMeter::steps(1);
     switch (clause.kind) {
-      case ClauseKind::kMatch: return is_in(static_cast<const MatchClause&>(clause).where);
-      case ClauseKind::kUnwind: return is_in(static_cast<const UnwindClause&>(clause).list);
+      case ClauseKind::kMatch: return is_in(clause.as<MatchClause>().where);
+      case ClauseKind::kUnwind: return is_in(clause.as<UnwindClause>().list);
       case ClauseKind::kWith:
-      case ClauseKind::kReturn: return is_in_items(static_cast<const ProjectionClause&>(clause));
-      case ClauseKind::kSet: return is_in_any(static_cast<const SetClause&>(clause).items);
+      case ClauseKind::kReturn: return is_in_items(clause.as<ProjectionClause>());
+      case ClauseKind::kSet: return is_in_any(clause.as<SetClause>().items);
       case ClauseKind::kCreate:
-      case ClauseKind::kInsert: return is_in_any(static_cast<const CreateClause&>(clause).patterns);
+      case ClauseKind::kInsert: return is_in_any(clause.as<CreateClause>().patterns);
       case ClauseKind::kMerge: {
-        const auto& merge = static_cast<const MergeClause&>(clause);
+        const auto& merge = clause.as<MergeClause>();
         return is_in(merge.pattern) || is_in_any(merge.on_create) || is_in_any(merge.on_match);
       }
       case ClauseKind::kForeach: {
-        const auto& foreach = static_cast<const ForeachClause&>(clause);
+        const auto& foreach = clause.as<ForeachClause>();
         return is_in(foreach.list) || is_in_any(foreach.body);
       }
-      case ClauseKind::kCallProcedure: return is_in_any(static_cast<const CallProcedureClause&>(clause).arguments);
-      case ClauseKind::kPart: return is_in_any(static_cast<const PartClause&>(clause).arguments);
-      case ClauseKind::kCallSubquery: return is_in_any(static_cast<const CallSubqueryClause&>(clause).query->parts);
+      case ClauseKind::kCallProcedure: return is_in_any(clause.as<CallProcedureClause>().arguments);
+      case ClauseKind::kPart: return is_in_any(clause.as<PartClause>().arguments);
+      case ClauseKind::kCallSubquery: return is_in_any(clause.as<CallSubqueryClause>().query->parts);
       case ClauseKind::kRemove:
       case ClauseKind::kDelete:
       case ClauseKind::kFinish: return false;

@@ -2,6 +2,7 @@
 
 // The steps by which a MATCH finds its pattern.
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,7 +34,10 @@ struct LeafChoice {
   std::vector<int> narrowed_by;  // predicates that `rows` accounts for, but that still need their filter
   bool may_fail = false;         // a computed key defers its errors, so the seek needs a fallback
   Unindexed unindexed = Unindexed::kNone;
-  uint32_t hints = 0;              // those of the MATCH that it follows, by bit
+  uint32_t hints = 0;  // those of the MATCH that it follows, by bit
+  // Set if the seek is in the indexes of labels that the pattern does not name. `labels` then has those of the scan
+  // that takes its place when the cover does not hold.
+  std::optional<LabelCover> cover;
   std::vector<LeafChoice> either;  // kUnion: all that one of these finds, each once
 };
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/join_order.h"
 
 namespace graft::cypher {
@@ -21,10 +20,12 @@ double first_entries(const LeafChoice& leaf, double matches) {
   return kFirstEntries / std::max(1.0, matches / std::max(1.0, leaf.rows));
 }
 
-// The plan of a subquery or of a path's conditions can stand in only one place.
-bool can_be_planned_twice(const QueryGraph& g) {
-  return std::ranges::all_of(g.edges, [](const GraphEdge& e) { return e.kind == EdgeKind::kSimple; }) &&
-         std::ranges::all_of(g.predicates, [](const GraphPredicate& p) { return is_repeatable(p.expression); });
+bool finds_at_most_one(const LeafChoice& leaf) {
+  const auto is_equality = [](const SeekKey& key) { return key.kind == SeekKind::kEqual; };
+  if (leaf.cover) return false;
+  if (leaf.index == nullptr) return leaf.op == PlanOp::kNodeByIdSeek && !leaf.many;
+  return leaf.index->unique && leaf.keys.size() == leaf.index->keys.size() &&
+         std::ranges::all_of(leaf.keys, is_equality);
 }
 
 bool only_expands_from(const LeafChoice& leaf, const std::vector<MatchStep>& steps) {
@@ -67,6 +68,7 @@ bool starts_at_key(const QueryGraph& g, const MatchState& plan, const MatchState
 double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const WantedOrder& wanted,
                              double matches) const {
   double ties = 1;  // entities
+  if (leaf.cover) return 0;
   if (leaf.index == nullptr) {
     const bool scan = leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
     if (!scan || order_of_node_scan(leaf.node, wanted.keys).keys == 0) return 0;
@@ -93,52 +95,80 @@ double JoinOrder::share_read(const QueryGraph& g, const LeafChoice& leaf, const 
          (first_entries(leaf, matches) + ties * (wanted.grouped ? wanted.rows : 1)) / std::max(1.0, leaf.rows);
 }
 
-std::optional<OrderedStart> JoinOrder::choose_ordered(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
-                                                      const MatchState& unordered) {
-  start.edge_done.resize(g.edges.size());
-  for (const GraphPredicate& p : g.predicates) start.predicate_done.push_back(all_bound(p.needs, start.bound));
-  MatchState for_order = start;
-  for_order.for_order = true;
-  const double sorted_cost = unordered.cost + unordered.rows;
-  double least = sorted_cost;
-  std::optional<OrderedStart> best;
-  for (const LeafChoice& leaf : paths_.leaves(g, for_order)) {
-    const double share = share_read(g, leaf, wanted, unordered.rows);
-    if (share <= 0) continue;
-    if (only_expands_from(leaf, unordered.steps)) {  // the best plan has the order as it is
-      if (share * unordered.cost * kIndexOrderCost > least) continue;
-      least = share * unordered.cost * kIndexOrderCost;
-      best.reset();
-      continue;
-    }
-    if (wanted.keeps_key && leaf.conflict_cost >= kScanConflictCost &&
-        starts_at_key(g, unordered, start, wanted, inputs_.estimates))
-      continue;
-    MatchState state = greedy_from(g, leaf, start);
-    const bool falls_back = leaf.index != nullptr && can_be_planned_twice(g);
-    const bool safe = falls_back || (leaf.unindexed == Unindexed::kNone && state.cost <= kMaxRegret * sorted_cost);
-    const double more_conflicts = std::max(0.0, leaf.conflict_cost - unordered.conflict_cost) / start.runs;
-    const double whole = state.cost * kIndexOrderCost,
-                 cost = inputs_.shaken(share * whole + more_conflicts, state.steps.size());
-    if (!safe || !only_expands_from(leaf, state.steps) || cost >= least) continue;
-    least = cost;
-    best = OrderedStart{std::move(state.steps), std::nullopt};
-    // The ordered plan gives up once it has cost as much as the plan that sorts.
-    const double entries =
-        std::min(1e18, std::ceil(first_entries(leaf, unordered.rows)) + leaf.rows * sorted_cost / whole);
-    if (!falls_back) continue;
-    best->budget = options_.shake != 0 ? options_.shake % 50 : static_cast<uint64_t>(entries);
-    best->steps[0].leaf.may_fail = false;  // this fallback serves a key that fails too
+void JoinOrder::bind_keys(const QueryGraph& g, const std::vector<Slot>& nodes, bool certain, MatchState* state) {
+  for (const Slot node : nodes) {
+    std::vector<LeafChoice> leaves;
+    if (!state->bound.contains(node)) paths_.node_leaves(g, node, *state, &leaves);
+    const auto singles_out = [&](const LeafChoice& leaf) {
+      const bool is_likely = leaf.conflict_cost < kScanConflictCost && leaf.rows <= 1;
+      return !leaf.may_fail && (finds_at_most_one(leaf) || (is_likely && !certain));
+    };
+    if (const auto seek = std::ranges::find_if(leaves, singles_out); seek != leaves.end())
+      apply_step(g, {.leaf = *seek}, state);
   }
-  const bool has_order = least < sorted_cost;
-  return has_order ? best : start_at_sort_key(g, start, wanted, unordered);
 }
 
-// Long paths rule out a fallback, and with it most starts in order. But a plan that binds the first sort key before it
-// searches can still drop the rows that cannot be among the first (PlanTopBound). Of n rows in a random order, about
-// ln(n) times the wanted number pass that test.
-std::optional<OrderedStart> JoinOrder::start_at_sort_key(const QueryGraph& g, const MatchState& start,
-                                                         const WantedOrder& wanted, const MatchState& unordered) {
+// A path is searched far faster if both of its ends are known.
+MatchState JoinOrder::continue_in_order(const QueryGraph& g, MatchState state) {
+  if (std::ranges::any_of(g.edges, is_long_path)) bind_keys(g, g.nodes, false, &state);
+  greedy(g, &state);
+  return state;
+}
+
+std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, const MatchState& start,
+                                                         const WantedOrder& wanted, const MatchState& unordered,
+                                                         bool must_be_safe) {
+  MatchState keyed = ready_for(g, start);
+  bind_keys(g, g.nodes, true, &keyed);  // one row keeps the order of what follows
+  if (keyed.bound.contains(wanted.keys[0].slot)) return std::nullopt;
+  // A relationship is sought with both of its ends.
+  if (std::ranges::contains(g.edges, wanted.keys[0].slot, &GraphEdge::slot)) keyed = ready_for(g, start);
+  keyed.rows = std::max(keyed.rows, start.rows);
+  MatchState for_order = keyed;
+  for_order.for_order = true;
+  std::optional<OrderedStart> best;
+  for (const LeafChoice& leaf : paths_.leaves(g, for_order)) {
+    OrderedStart next{.leaf = leaf, .share = share_read(g, leaf, wanted, unordered.rows)};
+    if (next.share <= 0) continue;
+    next.is_best = only_expands_from(leaf, unordered.steps);
+    if (next.is_best) {
+      next.plan = unordered;
+      next.leaf = unordered.steps[0].leaf;
+    } else if (wanted.keeps_key && leaf.conflict_cost >= kScanConflictCost &&
+               starts_at_key(g, unordered, start, wanted, inputs_.estimates)) {
+      continue;
+    } else {
+      next.plan = keyed;
+      apply_step(g, {.leaf = leaf}, &next.plan);
+      next.plan = continue_in_order(g, std::move(next.plan));
+    }
+    next.is_safe = next.is_best || (leaf.unindexed == Unindexed::kNone && !leaf.may_fail &&
+                                    next.plan.cost <= kMaxRegret * (unordered.cost + unordered.rows));
+    const double more_conflicts = std::max(0.0, next.leaf.conflict_cost - unordered.conflict_cost) / start.runs;
+    next.cost = inputs_.shaken(next.share * next.plan.cost * kIndexOrderCost + more_conflicts, next.plan.steps.size());
+    if ((next.is_safe || !must_be_safe) && (!best || next.cost < best->cost)) best = std::move(next);
+  }
+  return best;
+}
+
+std::optional<MatchState> JoinOrder::start_at_other_key(const QueryGraph& g, const MatchState& start,
+                                                        const LeafChoice& avoided) {
+  const MatchState ready = ready_for(g, start);
+  std::vector<LeafChoice> seeks = paths_.leaves(g, ready);
+  std::erase_if(seeks, [&](const LeafChoice& leaf) {
+    const bool is_avoided = leaf.index == avoided.index && leaf.node == avoided.node && leaf.edge == avoided.edge;
+    return leaf.conflict_cost >= kScanConflictCost || is_avoided;
+  });
+  if (seeks.empty()) return std::nullopt;
+  return greedy_from(g, *std::ranges::min_element(seeks, {}, &LeafChoice::cost), ready);
+}
+
+// Without an index on the first sort key, a plan that binds that key before it searches long paths can still drop the
+// rows that cannot be among the first (PlanTopBound). Of n rows in a random order, about ln(n) times the wanted number
+// pass that test.
+std::optional<MatchState> JoinOrder::start_at_sort_key(const QueryGraph& g, const MatchState& before,
+                                                       const WantedOrder& wanted, const MatchState& unordered) {
+  const MatchState start = ready_for(g, before);
   const Slot node = wanted.keys[0].slot;
   if (wanted.grouped || wanted.of_page || wanted.keys[0].access == nullptr || !g.introduced.contains(node) ||
       std::ranges::count(g.nodes, node) == 0 || std::ranges::none_of(g.edges, is_long_path) ||
@@ -157,7 +187,7 @@ std::optional<OrderedStart> JoinOrder::start_at_sort_key(const QueryGraph& g, co
   const double cost = inputs_.shaken(leaf.cost + share * state.cost * kMaxRegret + more_conflicts, state.steps.size());
   if (!only_expands_from(leaf, state.steps) || state.cost > kMaxRegret * unordered.cost || cost >= unordered.cost)
     return std::nullopt;
-  return OrderedStart{std::move(state.steps), std::nullopt};
+  return state;
 }
 
 // Returns the fewest rows that any step leaves once the slots are bound. Later steps only repeat the values of those.
@@ -172,13 +202,12 @@ double JoinOrder::apply_steps(const QueryGraph& g, const std::vector<MatchStep>&
 }
 
 // A plan that binds the items early finds all matches of one value before it comes to the next value.
-std::optional<OrderedStart> JoinOrder::choose_for_values(const QueryGraph& g, MatchState start,
-                                                         const WantedOrder& wanted, const MatchState& for_all) {
+std::optional<MatchState> JoinOrder::choose_for_values(const QueryGraph& g, MatchState start, const WantedOrder& wanted,
+                                                       const MatchState& for_all) {
   if (g.edges.empty() || g.edges.size() > kExactEdges || for_all.steps.empty() ||
       !only_expands_from(for_all.steps[0].leaf, for_all.steps))
     return std::nullopt;
-  start.edge_done.resize(g.edges.size());
-  for (const GraphPredicate& p : g.predicates) start.predicate_done.push_back(all_bound(p.needs, start.bound));
+  start = ready_for(g, std::move(start));
   SlotSet reads;
   double values = 1;
   for (const Expr* item : wanted.distinct_items) {
@@ -217,7 +246,7 @@ std::optional<OrderedStart> JoinOrder::choose_for_values(const QueryGraph& g, Ma
     best = &c;
   }
   if (best == nullptr || best->sources <= candidates[0].sources) return std::nullopt;
-  return OrderedStart{std::move(best->state.steps), std::nullopt};
+  return std::move(best->state);
 }
 
 }  // namespace graft::cypher

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "cypher/functions/registry.h"
+#include "cypher/parser/copy_tree.h"
 #include "cypher/plan/determinism.h"
 #include "cypher/plan/expression_traits.h"
 
@@ -439,6 +440,16 @@ bool may_be_matched_early(const QueryGraph& g, const std::vector<SlotInfo>& slot
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft) {
   return GraphBuilder(unique, bound, draft).build(patterns, where);
+}
+
+QueryGraph copy_graph(const QueryGraph& g, Arena* arena) {
+  QueryGraph copy = g;
+  for (GraphPredicate& p : copy.predicates) p.expression = copy_tree(*p.expression, arena);
+  for (GraphEdge& e : copy.edges) {
+    for (Expr*& predicate : e.step_predicates) predicate = copy_tree(*predicate, arena);
+    if (e.inner != nullptr) e.inner = arena->make<QueryGraph>(copy_graph(*e.inner, arena));
+  }
+  return copy;
 }
 
 SlotSet read_by_steps(const GraphEdge& e) {

@@ -77,6 +77,9 @@ struct QueryGraph {
 QueryGraph make_query_graph(const std::vector<PathPattern*>& patterns, Expr* where, bool unique, const SlotSet& bound,
                             PlanDraft* draft);
 
+// Planning puts the plans of subqueries into their expressions, so a second plan for a pattern needs a copy of them.
+QueryGraph copy_graph(const QueryGraph& g, Arena* arena);
+
 // Whether a predicate fails on no entity.
 bool never_fails(const Expr* e, const std::vector<SlotInfo>& slots);
 // Whether a predicate tests one of the node's properties for equality.

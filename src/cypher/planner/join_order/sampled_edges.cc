@@ -137,7 +137,7 @@ void CardinalityEstimator::add_cost_at_stake(const QueryGraph& g, double cost) {
   constexpr double kCostOfProbe = 64;  // an index seek and a degree, with their set-up
   double hub = 1;
   if (knowledge_.hub_probe != nullptr && !restricted_ && cost > kCostOfProbe && !g.edges.empty()) {
-    CardinalityEstimator probe(statistics_.view(), catalog_, {.sampler = knowledge_.hub_probe});
+    CardinalityEstimator probe(statistics_.view(), catalog_, {.sampler = knowledge_.hub_probe}, arena_);
     probe.note_variables(g);
     for (const GraphEdge& e : g.edges)
       hub = std::max({hub, probe.hub_factor(g, e, e.from), probe.hub_factor(g, e, e.to)});

@@ -213,12 +213,24 @@ bool KeyConditions::by_values(SeekKey* out) {
   return (equal && !used_[0].implied) || by_first(ExprKind::kIn, SeekKind::kIn, out) || equal;
 }
 
-bool KeyConditions::by_items(SeekKey* out) {
+bool KeyConditions::by_items(SeekKey* out, Arena* arena) {
+  std::vector<Expr*> items;
+  used_.clear();
   for (const SeekCondition& condition : conditions_) {
     const Expr* e = condition.expression;
-    const bool has_item = e->kind == ExprKind::kIn && is_property(e->children[1]) && known_(e->children[0]);
-    if (has_item) *out = {SeekKind::kEqual, e->children[0]};
-    if (!has_item && (e->kind != ExprKind::kAny || !seeks_any_item(e, out))) continue;
+    if (e->kind != ExprKind::kIn || !is_property(e->children[1]) || !known_(e->children[0])) continue;
+    // A further item may be guarded by the first, so it must not fail.
+    if (!items.empty() && !is_one_of(e->children[0], {ExprKind::kLiteral, ExprKind::kParameter, ExprKind::kVariable}))
+      continue;
+    items.push_back(e->children[0]);
+    used_.push_back(condition);
+  }
+  if (items.size() == 1) *out = {SeekKind::kEqual, items[0]};
+  if (items.size() > 1)
+    *out = {.kind = SeekKind::kIn, .lower = make_expr(ExprKind::kList, items, arena), .needs_all_values = true};
+  if (!items.empty()) return true;
+  for (const SeekCondition& condition : conditions_) {
+    if (condition.expression->kind != ExprKind::kAny || !seeks_any_item(condition.expression, out)) continue;
     used_ = {condition};
     return true;
   }

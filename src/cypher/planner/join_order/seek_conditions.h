@@ -34,12 +34,12 @@ class KeyConditions {
         known_(std::move(known)) {}
 
   // Each by_*() returns false if no condition fits. Otherwise used() lists the conditions that the seek covers.
-  bool by_values(SeekKey* out);      // = and IN
-  bool by_bounds(SeekKey* out);      // <, > and STARTS WITH
-  bool by_existence(SeekKey* out);   // IS NOT NULL, as written
-  bool by_substring(SeekKey* out);   // CONTAINS and ENDS WITH
-  bool by_items(SeekKey* out);       // `value IN property`, and any() over such tests
-  bool by_area(SeekKey* out) const;  // point.withinBBox() and point.distance(), which still need their filter
+  bool by_values(SeekKey* out);               // = and IN
+  bool by_bounds(SeekKey* out);               // <, > and STARTS WITH
+  bool by_existence(SeekKey* out);            // IS NOT NULL, as written
+  bool by_substring(SeekKey* out);            // CONTAINS and ENDS WITH
+  bool by_items(SeekKey* out, Arena* arena);  // `value IN property`, and any() over such tests
+  bool by_area(SeekKey* out) const;           // point.withinBBox() and point.distance(), which still need their filter
   const std::vector<SeekCondition>& used() const { return used_; }
   // Whether only an entity with the property can pass.
   bool demand_property() const;

@@ -71,7 +71,7 @@ Slot CardinalityEstimator::sampled_variable(const Expr* e) const {
 double CardinalityEstimator::selectivity(const std::vector<Expr*>& predicates) const {
   double out = 1;
   std::map<Slot, std::vector<Expr*>> by_variable;
-  for (Expr* e : predicates) by_variable[sampled_variable(e)].push_back(e);
+  for (Expr* e : predicates) by_variable[sampled_variable(in_terms_of_parameters(e))].push_back(e);
   for (const auto& [variable, group] : by_variable) {
     double guessed = 1;
     for (const Expr* e : group) guessed *= guess(e);
@@ -100,9 +100,9 @@ double CardinalityEstimator::nodes_passing(const QueryGraph& g, Slot node, const
 }
 
 std::optional<double> CardinalityEstimator::sampled_selectivity(const std::vector<Expr*>& predicates) const {
-  const Slot variable = predicates.empty() ? kNoSlot : sampled_variable(predicates[0]);
-  if (variable == kNoSlot ||
-      !std::ranges::all_of(predicates, [&](const Expr* e) { return sampled_variable(e) == variable; }))
+  const auto variable_in = [&](Expr* e) { return sampled_variable(in_terms_of_parameters(e)); };
+  const Slot variable = predicates.empty() ? kNoSlot : variable_in(predicates[0]);
+  if (variable == kNoSlot || !std::ranges::all_of(predicates, [&](Expr* e) { return variable_in(e) == variable; }))
     return std::nullopt;
   return sample(variable, predicates);
 }
@@ -139,13 +139,17 @@ std::optional<double> CardinalityEstimator::sample(Slot variable, const std::vec
   if (!token) return std::nullopt;
   SampledFilter filter{
       .variable = variable, .entity = domain.entity, .label_or_type = *token, .predicates = predicates};
+  for (Expr*& e : filter.predicates) e = in_terms_of_parameters(e);
   if (const graph::IndexDefinition* index = index_for_equality(&filter)) {
+    // An index knows more about the items of a list than a sample for one of them.
+    if (std::ranges::any_of(predicates, [&](const Expr* e) { return !slots_of(e, item_aliases_).empty(); }))
+      return std::nullopt;
     if (is_key(*index)) return 1 / std::max(1.0, static_cast<double>(statistics_.index_distinct(index->id)));
     filter.index = index->id;
   }
   std::vector<std::string> texts;
   texts.reserve(predicates.size());
-  for (const Expr* e : predicates) texts.push_back(to_text(*e));
+  for (const Expr* e : filter.predicates) texts.push_back(to_text(*e));
   std::ranges::sort(texts);
   filter.text = std::to_string(variable);
   for (const std::string& text : texts) filter.text += " " + text;

@@ -6,6 +6,7 @@
 #include "cypher/plan/expression_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/planner/join_order/cardinality_estimator.h"
+#include "cypher/semantic/analyzer.h"
 
 namespace graft::cypher {
 
@@ -21,7 +22,9 @@ double fewest_rows_with(const PlanNode& input, const SlotSet& slots) {
   const auto has_slots = [&](const PlanNode* other) {
     return std::ranges::all_of(slots, [&](Slot slot) { return std::ranges::binary_search(other->available, slot); });
   };
-  for (int i = 0; i < kMaxOperators && n != nullptr && n->op != PlanOp::kUnion && has_slots(n); ++i) {
+  for (int i = 0;
+       i < kMaxOperators && n != nullptr && n->op != PlanOp::kUnion && n->op != PlanOp::kFallback && has_slots(n);
+       ++i) {
     rows = std::min(rows, n->estimated_rows);
     const bool joins =
         n->op == PlanOp::kNodeHashJoin || n->op == PlanOp::kValueHashJoin || n->op == PlanOp::kCartesianProduct;
@@ -55,10 +58,12 @@ std::optional<CardinalityEstimator::ListEstimate> CardinalityEstimator::list_of(
 
 std::optional<double> CardinalityEstimator::list_length(const Expr* list) const {
   if (const std::optional<ListEstimate> estimate = list_of(list)) return estimate->length;
-  if (list->kind == ExprKind::kVariable && definitions_.contains(list->slot)) list = definitions_.at(list->slot);
-  const Expr* owner = list;
-  while (owner->kind == ExprKind::kProperty) owner = owner->children[0];
-  if (owner->kind != ExprKind::kParameter || !has_samples()) return std::nullopt;
+  if (!has_samples()) return std::nullopt;
+  if (list->kind == ExprKind::kVariable && parameter_aliases_.contains(list->slot))
+    list = parameter_aliases_.at(list->slot);
+  ExpressionInputs inputs;
+  inputs.add(list);
+  if (!inputs.pure || !inputs.parameters || !inputs.variables.empty()) return std::nullopt;
   const std::optional<double> share =
       use_sample({.variable = kListInParameters, .predicates = {const_cast<Expr*>(list)}, .text = to_text(*list)});
   return share ? std::optional(std::max(1.0, std::round(*share * kLongestList))) : std::nullopt;
@@ -73,7 +78,30 @@ void CardinalityEstimator::note_alias(Slot slot, Slot original) {
   copy(keys_);
 }
 
-void CardinalityEstimator::note_value(Slot slot, const Expr* value, double group_rows) {
+Expr* CardinalityEstimator::in_terms_of_parameters(Expr* e) const {
+  if (e == nullptr || parameter_aliases_.empty()) return e;
+  if (e->kind == ExprKind::kVariable) return parameter_aliases_.contains(e->slot) ? parameter_aliases_.at(e->slot) : e;
+  WorkMeter::steps(1 + e->children.size());
+  std::vector<Expr*> children = e->children;
+  for (Expr*& child : children) child = in_terms_of_parameters(child);
+  if (children == e->children) return e;
+  Expr* copy = arena_->make<Expr>(*e);
+  copy->children = std::move(children);
+  return copy;
+}
+
+void CardinalityEstimator::note_parameter_alias(Slot slot, Expr* value) {
+  constexpr size_t kMostAliases = 8;  // each may double the size of an expression
+  if (!has_samples() || parameter_aliases_.size() == kMostAliases || contains_aggregation(value)) return;
+  if (!slots_of(value, item_aliases_).empty()) item_aliases_.insert(slot);
+  value = in_terms_of_parameters(value);
+  ExpressionInputs inputs;
+  inputs.add(value);
+  if (inputs.pure && inputs.variables.empty()) parameter_aliases_.try_emplace(slot, value);
+}
+
+void CardinalityEstimator::note_value(Slot slot, Expr* value, double group_rows) {
+  note_parameter_alias(slot, value);
   if (value->kind == ExprKind::kVariable) note_alias(slot, value->slot);
   if (const auto list = list_of(value)) lists_[slot] = *list;
   if (value->function == nullptr || value->function->aggregate != AggregateKind::kCollect) {
@@ -85,7 +113,9 @@ void CardinalityEstimator::note_value(Slot slot, const Expr* value, double group
                   item->kind == ExprKind::kVariable ? item->slot : kNoSlot};
 }
 
-void CardinalityEstimator::note_item(Slot slot, const Expr* list) {
+void CardinalityEstimator::note_item(Slot slot, Expr* list) {
+  if (has_samples()) note_parameter_alias(slot, call_of("head", list, arena_));
+  if (parameter_aliases_.contains(slot)) item_aliases_.insert(slot);
   if (const auto estimate = list_of(list)) note_alias(slot, estimate->item);
 }
 

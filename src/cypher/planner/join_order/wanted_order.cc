@@ -1,6 +1,7 @@
 #include "cypher/planner/join_order/wanted_order.h"
 
 #include <cmath>
+#include <iterator>
 #include <optional>
 
 #include "cypher/functions/registry.h"
@@ -15,8 +16,7 @@ namespace {
 constexpr double kUsualPage = 10;
 
 const ProjectionClause* as_projection(const Clause* c) {
-  return c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn ? static_cast<const ProjectionClause*>(c)
-                                                                        : nullptr;
+  return c->kind == ClauseKind::kWith || c->kind == ClauseKind::kReturn ? &c->as<ProjectionClause>() : nullptr;
 }
 
 bool is_id_call(const Expr& e) {
@@ -65,9 +65,8 @@ bool is_limited_to_one_row(const PlanNode& n) {
   const auto is_one = [](const Expr* count, const Expr* skip) {
     return skip == nullptr && count->kind == ExprKind::kLiteral && expected_count(count) == 1;
   };
-  if (n.op == PlanOp::kTop) return is_one(static_cast<const PlanSort&>(n).limit, static_cast<const PlanSort&>(n).skip);
-  return n.op == PlanOp::kLimit &&
-         is_one(static_cast<const PlanLimit&>(n).count, static_cast<const PlanLimit&>(n).skip);
+  if (n.op == PlanOp::kTop) return is_one(n.as<PlanSort>().limit, n.as<PlanSort>().skip);
+  return n.op == PlanOp::kLimit && is_one(n.as<PlanLimit>().count, n.as<PlanLimit>().skip);
 }
 
 }  // namespace
@@ -147,6 +146,7 @@ int extreme_of(const Expr& aggregation) {
 WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> following) {
   WantedOrder out;
   std::vector<const ProjectionClause*> passed;
+  SlotSet aliases;
   for (size_t i = 0; i < following.size(); ++i) {
     WorkMeter::steps(1);
     const ProjectionClause* c = as_projection(following[i]);
@@ -157,9 +157,20 @@ WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> follow
     }
     const std::optional<OrderKey> key_of_extreme = i == 0 && may_list_all(g) ? key_of_lone_extreme(*c) : std::nullopt;
     // For max(), a transaction would hold the end of the whole index, where the writers of all keys add their entries.
-    if (key_of_extreme) return {.keys = {*key_of_extreme}, .rows = 1, .keeps_key = key_of_extreme->descending};
+    if (key_of_extreme)
+      return {.keys = {*key_of_extreme}, .rows = 1, .aggregated = true, .keeps_key = key_of_extreme->descending};
     passed.push_back(c);
     out.grouped |= forms_groups(*c);
+    out.aggregated |= has_aggregating_item(*c);
+    for (const ProjectionItem& item : c->items) {
+      if (item.expression->kind != ExprKind::kVariable || item.expression->slot != item.slot) aliases.insert(item.slot);
+    }
+    if (passed.size() == i + 1 && !out.aggregated && c->limit == nullptr && c->skip == nullptr) {
+      std::vector<Expr*> conjuncts;
+      split_conjunction(c->where, &conjuncts);
+      std::ranges::copy_if(conjuncts, std::back_inserter(out.later_filters),
+                           [&](const Expr* e) { return slots_of(e, aliases).empty(); });
+    }
     if (c->order.empty()) {
       if (i == 0 && c->distinct && c->limit != nullptr && !has_aggregating_item(*c)) {
         out.rows = kUsualPage;
@@ -205,10 +216,9 @@ bool has_at_most_one_row(const PlanNode* plan) {
       case PlanOp::kArgument:
       case PlanOp::kNodeCountFromCountStore:
       case PlanOp::kRelationshipCountFromCountStore: return true;
-      case PlanOp::kNodeByIdSeek: return !static_cast<const PlanIdSeek*>(n)->many;
-      case PlanOp::kNodeIndexSeek:
-        return static_cast<const PlanIndexSeek*>(n)->unique && asks_for_one_key(*static_cast<const PlanIndexSeek*>(n));
-      case PlanOp::kEagerAggregation: return static_cast<const PlanAggregation*>(n)->grouping.empty();
+      case PlanOp::kNodeByIdSeek: return !n->as<PlanIdSeek>().many;
+      case PlanOp::kNodeIndexSeek: return n->as<PlanIndexSeek>().unique && asks_for_one_key(n->as<PlanIndexSeek>());
+      case PlanOp::kEagerAggregation: return n->as<PlanAggregation>().grouping.empty();
       default:
         if (n->op == PlanOp::kApply ? !has_at_most_one_row(n->right) : !has_trait(*n, OperatorTraits::kNoRepeat))
           return false;

@@ -54,9 +54,13 @@ struct WantedOrder {
   std::vector<OrderKey> keys;  // the leading keys; empty if there is no such clause
   double rows = 0;             // SKIP plus LIMIT; a guess if either is a parameter
   bool more_keys = false;
-  bool grouped = false;    // an aggregation or DISTINCT precedes the sort
-  bool of_page = false;    // the order is not written (page_key.h), and the ids of the entities break its ties
-  bool keeps_key = false;  // a start at a key is not given up for the order
+  bool grouped = false;     // an aggregation or DISTINCT precedes the sort
+  bool aggregated = false;  // an aggregation does, or the order is that of min() or max()
+  bool of_page = false;     // the order is not written (page_key.h), and the ids of the entities break its ties
+  bool keeps_key = false;   // a start at a key is not given up for the order
+  SlotSet ties;             // what else the later clauses read. It orders the rows of one entity.
+  // The conditions of later WITH clauses that only filter the matches before the sort.
+  std::vector<const Expr*> later_filters;
   // Instead of keys: the items of a DISTINCT ... LIMIT without ORDER BY that follows directly. `rows` is then a usual
   // page, because the values of SKIP and LIMIT must not change the sequence of the rows.
   std::vector<const Expr*> distinct_items;
@@ -67,13 +71,9 @@ WantedOrder order_wanted_by(const QueryGraph& g, std::span<Clause* const> follow
 // that page. 0: no such page is taken. `outer` is the same number for the rows that the last clause returns.
 double unsorted_page_rows(std::span<Clause* const> following, double outer);
 
-struct ProvidedOrder {
-  size_t keys = 0;         // the leading keys by which the rows are in order
-  Slot gave_up = kNoSlot;  // see SeekFallback; from then on the rows come in any order
-};
-// Makes the plan's leaf return its rows in the order of as many keys as it can, if that order reaches the top of the
-// plan (rewrite/plan_order.cc).
-ProvidedOrder provide_order(PlanNode* top, const std::vector<OrderKey>& keys);
+// Makes the plan's leaf return its rows in the order of as many leading keys as it can, if that order reaches the top
+// of the plan. Returns their number (rewrite/plan_order.cc).
+size_t provide_order(PlanNode* top, const std::vector<OrderKey>& keys);
 
 // A seek keeps its index order only over an input of at most one row. A null plan stands for the argument row.
 bool has_at_most_one_row(const PlanNode* plan);

@@ -18,9 +18,9 @@ class EarlyPredicates {
 
   void visit(const PlanNode* top) {
     for (const PlanNode* n = top; seen_.insert(n).second; n = n->left) {
-      if (n->op == PlanOp::kFilter) add(static_cast<const PlanFilter*>(n)->predicates);
-      if (n->op == PlanOp::kPathSearch) add_of_search(static_cast<const PlanPathSearch&>(*n));
-      if (n->op == PlanOp::kNodeHashJoin) visit(static_cast<const PlanHashJoin*>(n)->instead);
+      if (n->op == PlanOp::kFilter) add(n->as<PlanFilter>().predicates);
+      if (n->op == PlanOp::kPathSearch) add_of_search(n->as<PlanPathSearch>());
+      if (n->op == PlanOp::kNodeHashJoin) visit(n->as<PlanHashJoin>().instead);
       if (n->op != PlanOp::kSemiApply && n->op != PlanOp::kAntiSemiApply) visit(n->right);
     }
   }
@@ -62,9 +62,8 @@ void defer_errors(PlanLink* top, const PlanNode* input, PlanDraft* draft) {
   // Skip the projections that build named paths.
   while (last != input && last->op == PlanOp::kProjection) last = last->left;
   EarlyPredicates early(input, draft->plan().slots);
-  const bool sees_whole_rows =
-      last != input && last->op == PlanOp::kFilter &&
-      std::ranges::none_of(static_cast<const PlanFilter*>(last)->predicates, &Expr::defers_errors);
+  const bool sees_whole_rows = last != input && last->op == PlanOp::kFilter &&
+                               std::ranges::none_of(last->as<PlanFilter>().predicates, &Expr::defers_errors);
   early.visit(sees_whole_rows ? last->left : last);
   if (!early.found().empty()) add_recheck(top, early.found(), nullptr, draft);
 }

@@ -88,18 +88,18 @@ Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
       add_reads(n, &demand.observed);
       return demand;
     }
-    case PlanOp::kEagerAggregation: return demand_of_aggregation(static_cast<const PlanAggregation&>(n));
-    case PlanOp::kTop: return demand_of_top(static_cast<const PlanSort&>(n), arena);
+    case PlanOp::kEagerAggregation: return demand_of_aggregation(n.as<PlanAggregation>());
+    case PlanOp::kTop: return demand_of_top(n.as<PlanSort>(), arena);
     case PlanOp::kLimit: {
-      const auto& limit = static_cast<const PlanLimit&>(n);
+      const auto& limit = n.as<PlanLimit>();
       const bool one = !limit.skip && is_integer_literal(limit.count) && limit.count->literal.as_integer() == 1;
       return one ? Demand::one_row() : Demand();
     }
-    case PlanOp::kProjection: return through_projection(static_cast<const PlanProjection&>(n), std::move(above));
+    case PlanOp::kProjection: return through_projection(n.as<PlanProjection>(), std::move(above));
     default: break;
   }
   Demand demand = through_operator(n, std::move(above));
-  if (demand.every_row || n.right == nullptr || n.op == PlanOp::kUnion) return demand;
+  if (demand.every_row || n.right == nullptr || n.op == PlanOp::kUnion || n.op == PlanOp::kFallback) return demand;
   if (!is_deterministic(*n.right)) return {};
   if (n.op == PlanOp::kApply || n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply)
     add_reads_of_tree(n.right, &demand.observed);
@@ -109,7 +109,7 @@ Demand demand_on_left(const PlanNode& n, Demand above, Arena* arena) {
 Demand demand_on_right(const PlanNode& n, const Demand& above) {
   if (n.op != PlanOp::kSemiApply && n.op != PlanOp::kAntiSemiApply) return through_operator(n, above);
   Demand demand = Demand::one_row();
-  if (const auto& apply = static_cast<const PlanApply&>(n); apply.joined) demand.observed = {apply.key};
+  if (const auto& apply = n.as<PlanApply>(); apply.joined) demand.observed = {apply.key};
   return demand;
 }
 

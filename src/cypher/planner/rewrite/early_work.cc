@@ -58,8 +58,24 @@ void PlanRewriter::group_by_entity(PlanAggregation* aggregation) {
 void PlanRewriter::sort_on_demand(const PlanNode& limit) {
   PlanNode* n = limit.left;
   while (n != nullptr && n->op != PlanOp::kLimit && !has_trait(*n, OperatorTraits::kDrains)) n = n->left;
-  if (n != nullptr && n->op == PlanOp::kSort && draft_.uses(Optimisation::kTopRows))
-    static_cast<PlanSort*>(n)->on_demand = true;
+  if (n != nullptr && n->op == PlanOp::kSort && draft_.uses(Optimisation::kTopRows)) n->as<PlanSort>().on_demand = true;
+}
+
+// Below a DISTINCT, a method that sorts its matches drops the duplicates first, as it would without the Fallback.
+void PlanRewriter::sort_distinct_rows(PlanNode* fallback, const Demand& demand) {
+  if (demand.every_row || demand.count != nullptr || !demand.least.empty()) return;
+  for (PlanNode* side : {fallback->left.get(), fallback->right.get()}) {
+    if (side->op != PlanOp::kSort) continue;
+    PlanLink* matches = side->left->op == PlanOp::kProjection ? &side->left->left : &side->left;
+    if ((*matches)->left == nullptr || (*matches)->op == PlanOp::kDistinct) continue;
+    SlotSet keys = demand.observed;
+    add_reads(*side, &keys);
+    auto* distinct = draft_.node<PlanDistinct>();
+    for (const Slot slot : fallback->as<PlanFallback>().slots) {
+      if (keys.contains(slot)) distinct->grouping.push_back({slot, variable_of(slot, draft_.arena())});
+    }
+    draft_.replace(matches, distinct, *matches, (*matches)->available, (*matches)->estimated_rows);
+  }
 }
 
 // A filtered expansion whose results are not read only tests its input rows. As a subquery, the test ends at its first
@@ -70,7 +86,7 @@ void PlanRewriter::test_existence(PlanLink* link, const SlotSet& needed, const D
   if (!estimates_.fixed_graph() || demand.every_row || demand.count != nullptr || filter->op != PlanOp::kFilter ||
       filter->left->op != PlanOp::kExpandAll)
     return;
-  auto* const expand = static_cast<PlanExpand*>(filter->left);
+  auto* const expand = &filter->left->as<PlanExpand>();
   PlanNode* const input = expand->left;
   if (needed.contains(expand->to) || needed.contains(expand->relationship) || input->op == PlanOp::kArgument ||
       recheck_of(*filter) != nullptr || !has_deterministic_expressions(*filter))
@@ -104,7 +120,7 @@ void PlanRewriter::skip_duplicates(PlanExpand* expand, const Demand& demand) {
 // Turns a path of a fixed length into single expansions, which a multiway join can count without listing them.
 void PlanRewriter::unroll_path(PlanLink* link, const SlotSet& reads) {
   constexpr uint64_t kMaxUnrolledSteps = 6;
-  const auto& search = static_cast<const PlanPathSearch&>(**link);
+  const auto& search = (*link)->as<PlanPathSearch>();
   const PathSegment& segment = search.pattern.segments[0];
   const uint64_t steps = segment.rounds.min;
   if (!estimates_.fixed_graph() || !draft_.uses(Optimisation::kBatchedPaths) || !is_plain_repetition(search, reads) ||
@@ -152,7 +168,7 @@ void PlanRewriter::pass_bound_down(PlanSort* top) {
        n = n->left) {
     bool saves_work = n->op != PlanOp::kFilter;  // a filter is about as cheap as the bound, and may drop more rows
     if (n->op == PlanOp::kProjection && key->kind == ExprKind::kVariable) {
-      const std::vector<SlotExpr>& items = static_cast<const PlanProjection*>(n)->items;
+      const std::vector<SlotExpr>& items = n->as<PlanProjection>().items;
       const auto item = std::ranges::find(items, key->slot, &SlotExpr::slot);
       if (item != items.end()) key = item->expression;
       saves_work = item == items.end() || items.size() > 1;

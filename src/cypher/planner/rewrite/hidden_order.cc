@@ -18,7 +18,7 @@ bool is_commutative_aggregation(const SlotExpr& item) {
 bool hides_input_order(const PlanNode& n, bool output_is_hidden) {
   if (n.op == PlanOp::kSort || n.op == PlanOp::kPartialSort || n.op == PlanOp::kTop) return true;
   if (n.op == PlanOp::kEagerAggregation) {  // groups come in the order of their first rows
-    const auto& aggregation = static_cast<const PlanAggregation&>(n);
+    const auto& aggregation = n.as<PlanAggregation>();
     return (output_is_hidden || aggregation.grouping.empty()) &&
            std::ranges::all_of(aggregation.aggregations, is_commutative_aggregation);
   }
@@ -31,8 +31,8 @@ bool hides_input_order(const PlanNode& n, bool output_is_hidden) {
 void mark_hidden_order(PlanNode* top, bool hidden) {
   for (PlanNode* n = top; n != nullptr; n = n->left) {
     if (n->op == PlanOp::kNodeIndexSeek || n->op == PlanOp::kNodeIndexScan || n->op == PlanOp::kRelationshipIndexSeek) {
-      auto* seek = static_cast<PlanIndexSeek*>(n);
-      seek->any_order = hidden && !seek->ordered && seek->fallback.gave_up == kNoSlot;
+      auto* seek = &n->as<PlanIndexSeek>();
+      seek->any_order = hidden && !seek->ordered;
     }
     hidden = hides_input_order(*n, hidden);
     mark_hidden_order(n->right, hidden);

@@ -20,8 +20,8 @@ bool can_be_copied(PlanOp op) {
 // The input whose order the operator keeps, if its rows do not depend on that order. Otherwise null.
 PlanNode* ordering_input(const PlanNode& n) {
   if (n.op == PlanOp::kApply) return has_at_most_one_row(n.left) ? n.right.get() : nullptr;
-  const bool passes = can_be_copied(n.op) || n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply ||
-                      (n.op == PlanOp::kUnion && static_cast<const PlanUnion&>(n).fallback_of != nullptr);
+  const bool passes =
+      can_be_copied(n.op) || n.op == PlanOp::kSemiApply || n.op == PlanOp::kAntiSemiApply || is_ordered_fallback(n);
   return passes ? n.left.get() : nullptr;
 }
 
@@ -29,23 +29,25 @@ PlanNode* ordering_input(const PlanNode& n) {
 const PlanIndexSeek* seek_ordered_by(const PlanNode* n, const OrderKey& value) {
   std::vector keys{value};
   for (; const PlanNode* input = ordering_input(*n); n = input) {
-    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, &keys);
+    if (n->op == PlanOp::kProjection) follow_items(n->as<PlanProjection>().items, &keys);
   }
   if (n->op != PlanOp::kNodeIndexSeek && n->op != PlanOp::kNodeIndexScan && n->op != PlanOp::kRelationshipIndexSeek)
     return nullptr;
-  const auto* seek = static_cast<const PlanIndexSeek*>(n);
-  return !seek->ordered && order_of_seek(*seek, keys).keys == 1 ? seek : nullptr;
+  const auto* seek = &n->as<PlanIndexSeek>();
+  // A seek with a fallback already has the order of a lone min() or max().
+  const bool is_free = !seek->ordered || (seek->gave_up != kNoSlot && seek->descending == value.descending);
+  return is_free && order_of_seek(*seek, keys).keys == 1 ? seek : nullptr;
 }
 
 PlanNode* copy_of_chain(const PlanNode& n, PlanDraft* draft) {
   PlanNode* copy = nullptr;
   switch (n.op) {
-    case PlanOp::kFilter: copy = draft->node<PlanFilter>(static_cast<const PlanFilter&>(n)); break;
-    case PlanOp::kProjection: copy = draft->node<PlanProjection>(static_cast<const PlanProjection&>(n)); break;
-    case PlanOp::kOptional: copy = draft->node<PlanOptional>(static_cast<const PlanOptional&>(n)); break;
+    case PlanOp::kFilter: copy = draft->node<PlanFilter>(n.as<PlanFilter>()); break;
+    case PlanOp::kProjection: copy = draft->node<PlanProjection>(n.as<PlanProjection>()); break;
+    case PlanOp::kOptional: copy = draft->node<PlanOptional>(n.as<PlanOptional>()); break;
     case PlanOp::kExpandAll:
-    case PlanOp::kExpandInto: copy = draft->node<PlanExpand>(static_cast<const PlanExpand&>(n)); break;
-    default: copy = draft->node<PlanIndexSeek>(static_cast<const PlanIndexSeek&>(n)); break;
+    case PlanOp::kExpandInto: copy = draft->node<PlanExpand>(n.as<PlanExpand>()); break;
+    default: copy = draft->node<PlanIndexSeek>(n.as<PlanIndexSeek>()); break;
   }
   PlanLink placed;
   draft->replace(&placed, copy, n.left ? copy_of_chain(*n.left, draft) : nullptr, n.available, n.estimated_rows);
@@ -57,14 +59,11 @@ bool can_copy_chain(const PlanNode* n) {
   return n->left == nullptr;
 }
 
-// If the seek gives up, all the remaining rows pass.
 void keep_first_row(PlanLink* link, OrderKey value, bool descending, PlanDraft* draft) {
-  const Slot gave_up = seek_ordered_by(*link, value)->fallback.gave_up;
   value.descending = descending;
-  const bool is_ordered = provide_order(*link, {value}).keys == 1;
+  const bool is_ordered = provide_order(*link, {value}) == 1;
   GRAFT_CHECK(is_ordered);
-  PlanLimit* limit = gave_up == kNoSlot ? draft->node<PlanLimit>(PlanOp::kLimit) : draft->node<PlanLimitWithTies>();
-  if (gave_up != kNoSlot) static_cast<PlanLimitWithTies*>(limit)->gave_up = gave_up;
+  PlanLimit* limit = draft->node<PlanLimit>(PlanOp::kLimit);
   limit->count = draft->node<Expr>();
   limit->count->literal = graph::Value::integer(1);
   draft->replace(link, limit, *link, (*link)->available, 1);
@@ -107,7 +106,7 @@ void move_filters_into(PlanNode* apply, PlanLink* top) {
 
 void serve_extremes(PlanNode* op, PlanDraft* draft) {
   if (op->op != PlanOp::kEagerAggregation) return;
-  const auto& aggregation = static_cast<const PlanAggregation&>(*op);
+  const auto& aggregation = op->as<PlanAggregation>();
   bool least = false, greatest = false;
   for (const SlotExpr& item : aggregation.aggregations) {
     const int extreme = extreme_of(*item.expression);
@@ -121,6 +120,7 @@ void serve_extremes(PlanNode* op, PlanDraft* draft) {
   PlanNode* apply = apply_within_groups(aggregation);
   if (apply == nullptr && !aggregation.grouping.empty()) return;
   PlanLink* link = apply != nullptr ? &apply->right : &op->left;
+  value.descending = greatest;
   if (seek_ordered_by(*link, value) == nullptr || (least && greatest && !can_copy_chain(*link))) return;
   if (apply != nullptr) move_filters_into(apply, &op->left);
   if (least && greatest) return keep_both_ends(link, value, draft);

@@ -68,7 +68,7 @@ class LookupPlanner {
     for (PlanNode* n = top; n != nullptr; above = n, n = n->left) {
       each_expression(*n, [&](const Expr* e) { visit_subqueries(e); });
       if (n->op == PlanOp::kFilter) {
-        const std::vector<Expr*>& own = static_cast<const PlanFilter*>(n)->predicates;
+        const std::vector<Expr*>& own = n->as<PlanFilter>().predicates;
         predicates.insert(predicates.end(), own.begin(), own.end());
         continue;
       }
@@ -77,7 +77,7 @@ class LookupPlanner {
           n->op == PlanOp::kExpandAll && above != nullptr && few_ > 0 && 2 * above->estimated_rows > n->estimated_rows;
       if (!predicates.empty() && !keeps_most) add_lookup(n, predicates, repeated);
       // The filter has to see the writes of the right side's later runs.
-      if (n->op != PlanOp::kApply || has_side_effects(*n->right)) predicates.clear();
+      if ((n->op != PlanOp::kApply && n->op != PlanOp::kFallback) || has_side_effects(*n->right)) predicates.clear();
       if (n->right != nullptr) visit(n->right, repeated || !has_trait(*n, OperatorTraits::kIndependent), predicates);
       predicates.clear();
     }
@@ -98,15 +98,15 @@ class LookupPlanner {
       return pays ? std::optional(std::move(key)) : std::nullopt;
     };
     if (n->op == PlanOp::kAllNodesScan || n->op == PlanOp::kNodeByLabelScan) {
-      const auto& scan = static_cast<const PlanNodeScan&>(*n);
+      const auto& scan = n->as<PlanNodeScan>();
       if (!scan.hinted) lookup.node = for_scan(KeyReader(scan.node, {scan.node}, scan.labels).read(predicates));
     } else if (n->op == PlanOp::kRelationshipScan) {
-      const auto& scan = static_cast<const PlanRelationshipScan&>(*n);
+      const auto& scan = n->as<PlanRelationshipScan>();
       const SlotSet found = {scan.relationship, scan.from, scan.to};
       if (scan.types.size() <= 1)
         lookup.relationship = for_scan(KeyReader(scan.relationship, found, scan.types).read(predicates));
     } else if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) {
-      add_keys(static_cast<const PlanExpand&>(*n), predicates, &lookup);
+      add_keys(n->as<PlanExpand>(), predicates, &lookup);
     }
     if (lookup.node || lookup.relationship) n->lookup = draft_.node<KeyLookup>(std::move(lookup));
   }

@@ -24,7 +24,7 @@ constexpr size_t kMaxMergedClauses = 16;  // keeps planning linear
 // A WHERE would change which paths shortestPath() chooses.
 const MatchClause* plain_match(const Clause* clause) {
   if (clause->kind != ClauseKind::kMatch) return nullptr;
-  const auto* match = static_cast<const MatchClause*>(clause);
+  const auto* match = &clause->as<MatchClause>();
   const auto selects = [](const PathPattern* path) { return path->selector != PathSelector::kNone; };
   const bool plain = !match->optional && match->hints.empty() && match->search == nullptr &&
                      std::ranges::none_of(match->patterns, selects);
@@ -44,7 +44,7 @@ bool is_cheap_to_repeat(const Expr* e) {
 
 const ProjectionClause* plain_with(const Clause* clause) {
   if (clause->kind != ClauseKind::kWith) return nullptr;
-  const auto* with = static_cast<const ProjectionClause*>(clause);
+  const auto* with = &clause->as<ProjectionClause>();
   const auto maps_row = [](const ProjectionItem& item) {
     return is_cheap_to_repeat(item.expression) && is_repeatable(item.expression);
   };
@@ -64,10 +64,14 @@ class MatchRun {
     is_tied_ = false;
     if (const ProjectionClause* with = plain_with(clause)) return add_with(*with);
     const MatchClause* match = plain_match(clause);
-    return match != nullptr && match->repeatable_elements == merged_.repeatable_elements && add_match(*match);
+    if (match == nullptr || match->repeatable_elements != merged_.repeatable_elements || !add_match(*match))
+      return false;
+    has_loose_match_ = !is_tied_;
+    return true;
   }
 
-  // Whether the clause that was added last is a MATCH that shares a variable with the earlier patterns.
+  // Whether the clause that was added last is a MATCH that shares a variable with the earlier patterns, or a WITH whose
+  // subquery may relate a loose MATCH to them.
   bool is_tied() const { return is_tied_; }
 
   // Returns the clauses that replace the run, and notes for each entity the clause that binds it.
@@ -90,7 +94,7 @@ class MatchRun {
     MatchClause filter;
     filter.where = with.where;
     const bool added = add_match(filter);
-    is_tied_ = false;
+    is_tied_ = is_tied_ && has_loose_match_ && contains_subquery(with.where);
     return added;
   }
 
@@ -285,6 +289,7 @@ class MatchRun {
   QueryGraph graph_;                    // the concatenated graphs of the clauses
   SlotSet guard_;                       // the variables by which the clauses select rows
   bool is_tied_ = false;
+  bool has_loose_match_ = false;  // the last MATCH shares no variable with the earlier ones
 };
 
 }  // namespace

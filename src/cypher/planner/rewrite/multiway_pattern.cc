@@ -45,13 +45,12 @@ class Taker {
     switch (leaf.op) {
       case PlanOp::kAllNodesScan:
       case PlanOp::kNodeByLabelScan:
-      case PlanOp::kUnionNodeByLabelsScan: sure_ = {static_cast<const PlanNodeScan&>(leaf).node}; return;
+      case PlanOp::kUnionNodeByLabelsScan: sure_ = {leaf.as<PlanNodeScan>().node}; return;
       case PlanOp::kNodeIndexSeek:
-      case PlanOp::kNodeIndexScan: sure_ = {static_cast<const PlanIndexSeek&>(leaf).entity}; return;
-      case PlanOp::kNodeByIdSeek: sure_ = {static_cast<const PlanIdSeek&>(leaf).entity}; return;
+      case PlanOp::kNodeIndexScan: sure_ = {leaf.as<PlanIndexSeek>().entity}; return;
+      case PlanOp::kNodeByIdSeek: sure_ = {leaf.as<PlanIdSeek>().entity}; return;
       case PlanOp::kRelationshipScan:
-        sure_ = {static_cast<const PlanRelationshipScan&>(leaf).from,
-                 static_cast<const PlanRelationshipScan&>(leaf).to};
+        sure_ = {leaf.as<PlanRelationshipScan>().from, leaf.as<PlanRelationshipScan>().to};
         return;
       default: return;
     }
@@ -60,12 +59,12 @@ class Taker {
   bool take_scan(const PlanNode& bottom) {
     if (bottom.lookup != nullptr) return false;
     if (bottom.op == PlanOp::kAllNodesScan || bottom.op == PlanOp::kNodeByLabelScan) {
-      const auto& scan = static_cast<const PlanNodeScan&>(bottom);
+      const auto& scan = bottom.as<PlanNodeScan>();
       if (scan.hinted) return false;
       out_.nodes.push_back(scan.node);
       if (!scan.labels.empty()) out_.labels[scan.node] = scan.labels;
     } else if (bottom.op == PlanOp::kRelationshipScan) {
-      const auto& scan = static_cast<const PlanRelationshipScan&>(bottom);
+      const auto& scan = bottom.as<PlanRelationshipScan>();
       if (scan.from == kNoSlot || scan.to == kNoSlot || scan.from == scan.to) return false;
       out_.nodes = {scan.from, scan.to};
       PatternEdge edge;
@@ -90,16 +89,16 @@ class Taker {
 
   bool take_operator(const PlanNode& op) {
     if (op.op == PlanOp::kFilter) {
-      const auto& list = static_cast<const PlanFilter&>(op).predicates;
+      const auto& list = op.as<PlanFilter>().predicates;
       unsorted_.insert(unsorted_.end(), list.begin(), list.end());
       return true;
     }
     if (op.op == PlanOp::kSemiApply || op.op == PlanOp::kAntiSemiApply) {
-      const auto& into = static_cast<const PlanExpand&>(*op.right);
+      const auto& into = op.right->as<PlanExpand>();
       out_.tests.push_back({into.from, into.to, into.direction, into.types, op.op == PlanOp::kAntiSemiApply});
       return true;
     }
-    const auto& expand = static_cast<const PlanExpand&>(op);
+    const auto& expand = op.as<PlanExpand>();
     PatternEdge edge;
     edge.from = expand.from;
     edge.to = expand.to;
@@ -213,7 +212,7 @@ class Taker {
 bool is_plain_test(const PlanNode& apply) {
   const PlanNode* right = apply.right;
   if (right->op != PlanOp::kExpandInto || right->left->op != PlanOp::kArgument) return false;
-  const auto& into = static_cast<const PlanExpand&>(*right);
+  const auto& into = right->as<PlanExpand>();
   return into.unique_with.empty() && into.from != into.to;
 }
 
@@ -231,8 +230,7 @@ bool is_chain_operator(const PlanNode& node) {
   switch (node.op) {
     case PlanOp::kExpandAll:
     case PlanOp::kFilter: return true;
-    case PlanOp::kExpandInto:
-      return static_cast<const PlanExpand&>(node).from != static_cast<const PlanExpand&>(node).to;
+    case PlanOp::kExpandInto: return node.as<PlanExpand>().from != node.as<PlanExpand>().to;
     case PlanOp::kSemiApply:
     case PlanOp::kAntiSemiApply: return is_plain_test(node);
     default: return false;

@@ -14,16 +14,16 @@ namespace graft::cypher {
 PlanLink* hash_join_below(PlanLink* link) {
   PlanLink* bottom = link;
   while (is_chain_operator(**bottom)) bottom = &(*bottom)->left;
-  if ((*bottom)->op != PlanOp::kNodeHashJoin || !static_cast<const PlanHashJoin*>(*bottom)->instead) return nullptr;
+  if ((*bottom)->op != PlanOp::kNodeHashJoin || !(*bottom)->as<PlanHashJoin>().instead) return nullptr;
   for (PlanLink* top = link; top != bottom; top = &(*top)->left) {
-    if (*top == static_cast<const PlanHashJoin*>(*bottom)->top) return top;
+    if (*top == (*bottom)->as<PlanHashJoin>().top) return top;
   }
   return bottom;
 }
 
 const PlanHashJoin* hash_join_of(const PlanNode* top) {
   while (top->op != PlanOp::kNodeHashJoin) top = top->left;
-  return static_cast<const PlanHashJoin*>(top);
+  return &top->as<PlanHashJoin>();
 }
 
 namespace {
@@ -213,7 +213,7 @@ void MultiwayRewriter::emit(PlanLink* link, MultiwayPattern pattern, const Multi
   SlotSet reads;
   add_reads_of_tree(chain, &reads);
   std::erase_if(reads, [&](Slot slot) { return pattern.binds(slot); });
-  static_cast<PlanFilter*>(*link)->predicates[0]->arguments.assign(reads.begin(), reads.end());
+  (*link)->as<PlanFilter>().predicates[0]->arguments.assign(reads.begin(), reads.end());
 }
 
 // The alternative to a hash join is also considered.

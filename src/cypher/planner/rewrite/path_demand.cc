@@ -101,16 +101,15 @@ void split_off_steps(PlanPathSearch* tail, PlanDraft* draft) {
 
 // The `unique_with` list of an operator that takes single steps; null for any other operator.
 std::vector<Slot>* avoided_by_steps(PlanNode* n) {
-  if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) return &static_cast<PlanExpand*>(n)->unique_with;
-  auto* search = n->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(n) : nullptr;
+  if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) return &n->as<PlanExpand>().unique_with;
+  auto* search = n->op == PlanOp::kPathSearch ? &n->as<PlanPathSearch>() : nullptr;
   return search != nullptr && is_fixed(search->pattern) ? &search->unique_with : nullptr;
 }
 
 SlotSet relationships_of_steps(const PlanNode& n) {
-  if (n.op != PlanOp::kPathSearch) return {static_cast<const PlanExpand&>(n).relationship};
+  if (n.op != PlanOp::kPathSearch) return {n.as<PlanExpand>().relationship};
   SlotSet out;
-  for (const PathSegment& segment : static_cast<const PlanPathSearch&>(n).pattern.segments)
-    out.insert(segment.relationships);
+  for (const PathSegment& segment : n.as<PlanPathSearch>().pattern.segments) out.insert(segment.relationships);
   return out;
 }
 
@@ -124,7 +123,7 @@ PlanPathSearch* avoided_search(PlanNode* top) {
     WorkMeter::steps(1);
     n = n->left;
   }
-  auto* search = n->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(n) : nullptr;
+  auto* search = n->op == PlanOp::kPathSearch ? &n->as<PlanPathSearch>() : nullptr;
   const bool tied = search != nullptr && share_a_slot({avoided->begin(), avoided->end()}, path_results(*search));
   return tied && !search->has_folds() && search->pattern.has_local_conditions_only() ? search : nullptr;
 }
@@ -138,9 +137,9 @@ void check_path_after_steps(PlanLink* link, Demand demand, PlanDraft* draft) {
     each_expression(*n, [&](const Expr* e) { add_reads(e, &demand.observed); });
     add_reads_of_tree(n->right, &demand.observed);
     if (n->op == PlanOp::kPathSearch) {
-      demand.observed.insert({static_cast<const PlanPathSearch*>(n)->from, static_cast<const PlanPathSearch*>(n)->to});
+      demand.observed.insert({n->as<PlanPathSearch>().from, n->as<PlanPathSearch>().to});
     } else if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) {
-      demand.observed.insert({static_cast<const PlanExpand*>(n)->from, static_cast<const PlanExpand*>(n)->to});
+      demand.observed.insert({n->as<PlanExpand>().from, n->as<PlanExpand>().to});
     }
   }
   if (!may_select(*search, demand)) return;
@@ -164,7 +163,7 @@ void check_path_after_steps(PlanLink* link, Demand demand, PlanDraft* draft) {
 void meet_demand(PlanLink* link, const Demand& demand, PlanDraft* draft) {
   if (demand.every_row) return;
   const auto search_at_link = [&] {
-    return (*link)->op == PlanOp::kPathSearch ? static_cast<PlanPathSearch*>(*link) : nullptr;
+    return (*link)->op == PlanOp::kPathSearch ? &(*link)->as<PlanPathSearch>() : nullptr;
   };
   if (const PlanPathSearch* search = search_at_link(); search != nullptr && search->has_folds()) return;
   if (demand.count == nullptr) {

@@ -32,7 +32,7 @@ class SearchPlanner {
   // `top` is the highest operator whose rows the consumer gets.
   SearchPlanner(PlanNode* top, PlanDraft* draft) : draft_(*draft) {
     for (; passes_paths_on(*top); top = top->left) chain_.push_back(top);
-    if (top->op == PlanOp::kPathSearch) search_ = static_cast<PlanPathSearch*>(top);
+    if (top->op == PlanOp::kPathSearch) search_ = &top->as<PlanPathSearch>();
   }
   bool has_search() const {
     return search_ != nullptr && !search_->has_folds() && !search_->pattern.is_nested() &&
@@ -126,10 +126,9 @@ SearchPlanner::Consume consumer_of(PlanNode* n, const Demand& demand, const Slot
   }
   if (!has_deterministic_expressions(*n)) return nullptr;
   if (n->op == PlanOp::kEagerAggregation)
-    return [n](SummaryBuilder* builder) { builder->consume(static_cast<PlanAggregation*>(n)); };
-  if (n->op == PlanOp::kDistinct)
-    return [n](SummaryBuilder* builder) { builder->consume(static_cast<PlanDistinct*>(n)); };
-  const auto* top = static_cast<const PlanSort*>(n);
+    return [n](SummaryBuilder* builder) { builder->consume(&n->as<PlanAggregation>()); };
+  if (n->op == PlanOp::kDistinct) return [n](SummaryBuilder* builder) { builder->consume(&n->as<PlanDistinct>()); };
+  const auto* top = &n->as<PlanSort>();
   if (top->skip != nullptr || small_integer(top->limit) != 1) return nullptr;
   return [top, &needed](SummaryBuilder* builder) { builder->consume_first(*top, needed); };
 }

@@ -30,7 +30,7 @@ double cost_of_operators(const PlanNode* n) {
       cost += in + n->estimated_rows * (1 + kRowSteps);
     } else if (n->op != PlanOp::kFilter) {
       cost += in * (1 + kFilterSteps);
-    } else if (!std::ranges::all_of(static_cast<const PlanFilter*>(n)->predicates, is_label_test)) {
+    } else if (!std::ranges::all_of(n->as<PlanFilter>().predicates, is_label_test)) {
       cost += in * (n->left->left == nullptr ? 1 : kFilterSteps);
     }
   }

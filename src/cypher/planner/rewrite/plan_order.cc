@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "cypher/plan/expression_traits.h"
+#include "cypher/plan/failure.h"
 #include "cypher/plan/operator_traits.h"
 #include "cypher/plan/plan_slots.h"
 #include "cypher/plan/plan_writes.h"
 #include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/wanted_order.h"
+#include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/plan_rewriter.h"
 
 namespace graft::cypher {
@@ -25,23 +27,24 @@ bool is_node_scan(const PlanNode& n) { return n.op == PlanOp::kAllNodesScan || n
 
 bool hands_order_on(const PlanNode& n) {
   if (n.right != nullptr && has_side_effects(*n.right)) return false;  // the values may have changed since the seek
-  if (n.op == PlanOp::kUnion) return static_cast<const PlanUnion&>(n).fallback_of != nullptr;
+  if (n.op == PlanOp::kFallback) return is_ordered_fallback(n);
+  if (n.op == PlanOp::kPartialSort) return n.as<PlanSort>().within_entity;
   return has_trait(n, OperatorTraits::kKeepsOrder) || n.op == PlanOp::kDistinct || n.op == PlanOp::kOptional;
 }
 
 OrderSource source_of_order(PlanNode* n, std::vector<OrderKey> keys, const PlanFilter* filter = nullptr) {
   for (; hands_order_on(*n) && !keys.empty(); n = n->left) {
-    if (n->op == PlanOp::kProjection) follow_items(static_cast<const PlanProjection*>(n)->items, &keys);
+    if (n->op == PlanOp::kProjection) follow_items(n->as<PlanProjection>().items, &keys);
     if (n->op == PlanOp::kApply && has_at_most_one_row(n->left)) {
       if (const OrderSource inner = source_of_order(n->right, keys, filter); inner.served.keys > 0) return inner;
     }
-    filter = n->op == PlanOp::kFilter ? static_cast<const PlanFilter*>(n) : nullptr;
+    filter = n->op == PlanOp::kFilter ? &n->as<PlanFilter>() : nullptr;
   }
   if (is_node_scan(*n) && n->lookup == nullptr)
-    return {n, filter, order_of_node_scan(static_cast<const PlanNodeScan*>(n)->node, keys)};
+    return {n, filter, order_of_node_scan(n->as<PlanNodeScan>().node, keys)};
   if (n->op != PlanOp::kNodeIndexSeek && n->op != PlanOp::kNodeIndexScan && n->op != PlanOp::kRelationshipIndexSeek)
     return {};
-  return {n, filter, order_of_seek(*static_cast<const PlanIndexSeek*>(n), keys)};
+  return {n, filter, order_of_seek(n->as<PlanIndexSeek>(), keys)};
 }
 
 // The x of `id(n) > x`, or of `id(n) < x` for a descending scan. Null: the filter has no such bound.
@@ -66,14 +69,14 @@ bool impose_order(const OrderSource& source) {
     return leaf->descending == source.served.descending;
   };
   if (!is_node_scan(*source.leaf)) {
-    auto* seek = static_cast<PlanIndexSeek*>(source.leaf);
+    auto* seek = &source.leaf->as<PlanIndexSeek>();
     if (!seek->ordered) {
       seek->merges_list = source.served.merges_list;
       seek->equal_sort_keys = source.served.equal_keys;
     }
     return direct(seek) && seek->merges_list == source.served.merges_list;
   }
-  auto* scan = static_cast<PlanNodeScan*>(source.leaf);
+  auto* scan = &source.leaf->as<PlanNodeScan>();
   if (!direct(scan)) return false;
   scan->hinted = true;  // no multiway join may start elsewhere
   if (source.filter != nullptr) scan->first_id = first_id_of(*scan, *source.filter);
@@ -83,7 +86,7 @@ bool impose_order(const OrderSource& source) {
 // A semi-join reads all of its pattern, which seldom pays for the rows of one page.
 void expect_fewer_runs(PlanNode* n, double share) {
   for (; hands_order_on(*n); n = n->left) {
-    if (n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply) static_cast<PlanApply*>(n)->runs *= share;
+    if (n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply) n->as<PlanApply>().runs *= share;
   }
 }
 
@@ -91,11 +94,67 @@ void expect_fewer_runs(PlanNode* n, double share) {
 PlanNode* aggregation_below(const PlanSort& sort, std::vector<OrderKey>* keys) {
   std::vector<OrderKey> below = *keys;
   PlanNode* n = sort.left;
-  for (; n->op == PlanOp::kProjection; n = n->left) follow_items(static_cast<const PlanProjection*>(n)->items, &below);
+  for (; n->op == PlanOp::kProjection; n = n->left) follow_items(n->as<PlanProjection>().items, &below);
   if (n->op != PlanOp::kEagerAggregation) return nullptr;
-  follow_items(static_cast<const PlanAggregation*>(n)->grouping, &below);
+  follow_items(n->as<PlanAggregation>().grouping, &below);
   *keys = std::move(below);
   return n;
+}
+
+// An error counts only if its row would reach the page.
+void fail_late(PlanNode* n) {
+  for (; n != nullptr && hands_order_on(*n); n = n->left) {
+    if (n->op == PlanOp::kFilter) n->as<PlanFilter>().fails_late = true;
+    if (n->op == PlanOp::kApply) fail_late(n->right);
+  }
+}
+
+// A Top has to see the rows that tie with its last one, and the row behind them. So the filter below it defers its
+// errors, and only the rows of the page are rechecked.
+void recheck_page(PlanLink* top, PlanDraft* draft) {
+  PlanLink* link = &(*top)->left;
+  while ((*link)->op == PlanOp::kProjection) link = &(*link)->left;
+  if ((*link)->op != PlanOp::kFilter) return;
+  std::vector<Expr*> deferred;
+  if (const Expr* recheck = recheck_of(**link)) {
+    deferred = recheck->children;
+    *link = (*link)->left;
+  } else {
+    for (Expr* e : (*link)->as<PlanFilter>().predicates) {
+      if (!may_fail(*e, draft->plan().slots) || !is_deterministic(*e)) continue;
+      e->defers_errors = true;
+      deferred.push_back(e);
+    }
+  }
+  if (deferred.empty()) return;
+  const PlanNode* const rows = (*link)->op == PlanOp::kFilter ? (*link)->left : *link;
+  SlotSet reads;
+  for (const Expr* e : deferred) reads.merge(slots_of(e, {rows->available.begin(), rows->available.end()}));
+  for (PlanNode* n = *top; n != rows; n = n->left) {
+    SlotSet available = reads;
+    available.insert(n->available.begin(), n->available.end());
+    n->available.assign(available.begin(), available.end());
+  }
+  add_recheck(top, std::move(deferred), nullptr, draft);
+}
+
+// The sorts of a Fallback have the order of its rows, and so need to keep no more than the limit.
+void limit_sorting_methods(PlanNode* n, const PlanLimit& limit, Expr* skip) {
+  const auto keeps_rows = [](const PlanNode& op) {
+    return op.op == PlanOp::kProjection || (op.op == PlanOp::kPartialSort && op.as<PlanSort>().within_entity);
+  };
+  while (keeps_rows(*n) || (n->op == PlanOp::kApply && has_at_most_one_row(n->left)))
+    n = n->op == PlanOp::kApply ? n->right : n->left;
+  if (!is_ordered_fallback(*n)) return;
+  for (PlanNode* side : {n->left.get(), n->right.get()}) {
+    if (is_ordered_fallback(*side)) limit_sorting_methods(side, limit, skip);
+    if (side->op != PlanOp::kSort) continue;
+    side->op = PlanOp::kTop;
+    side->as<PlanSort>().limit = limit.count;
+    side->as<PlanSort>().skip = skip;
+    side->as<PlanSort>().on_demand = false;
+    side->estimated_rows = std::min(side->estimated_rows, limit.estimated_rows);
+  }
 }
 
 // Makes a Top of the Sort below a LIMIT that is computed, or stands in a later clause.
@@ -109,12 +168,13 @@ void limit_sort_below(const PlanLimit& limit) {
   PlanNode* n = limit.left;
   const auto runs_once = [](const PlanNode& op) { return op.op == PlanOp::kApply && has_at_most_one_row(op.left); };
   while (n->op == PlanOp::kProjection || (n->op == PlanOp::kSkip && skip == nullptr) || runs_once(*n)) {
-    if (n->op == PlanOp::kSkip) skip = static_cast<const PlanLimit*>(n)->count;
+    if (n->op == PlanOp::kSkip) skip = n->as<PlanLimit>().count;
     n = n->op == PlanOp::kApply ? n->right : n->left;
   }
-  if (n->op != PlanOp::kSort && n->op != PlanOp::kPartialSort) return;
   if (!is_constant(limit.count) || (skip != nullptr && !is_constant(skip))) return;
-  auto* sort = static_cast<PlanSort*>(n);
+  limit_sorting_methods(n, limit, skip);
+  if (n->op != PlanOp::kSort && n->op != PlanOp::kPartialSort) return;
+  auto* sort = &n->as<PlanSort>();
   if (n->op == PlanOp::kSort) sort->op = PlanOp::kTop;
   sort->limit = limit.count;
   sort->skip = skip;
@@ -123,31 +183,31 @@ void limit_sort_below(const PlanLimit& limit) {
 
 }  // namespace
 
-ProvidedOrder provide_order(PlanNode* top, const std::vector<OrderKey>& keys) {
+size_t provide_order(PlanNode* top, const std::vector<OrderKey>& keys) {
   const OrderSource source = source_of_order(top, keys);
-  if (source.served.keys == 0 || !impose_order(source)) return {};
+  if (source.served.keys == 0 || !impose_order(source)) return 0;
   const size_t served = source.served.keys;
-  if (is_node_scan(*source.leaf)) return {served};
-  const auto& seek = static_cast<const PlanIndexSeek&>(*source.leaf);
+  if (is_node_scan(*source.leaf)) return served;
+  const auto& seek = source.leaf->as<PlanIndexSeek>();
   // The entries of an index that are equal in all its keys have the order of their ids.
   const bool has_ids = served < keys.size() && source.served.index_keys == seek.properties.size() &&
                        order_of_node_scan(seek.entity, std::span(keys).subspan(served)).keys > 0;
-  return {has_ids ? served + 1 : served, seek.fallback.gave_up};
+  return has_ids ? served + 1 : served;
 }
 
 // Turns an OPTIONAL MATCH of one relationship into an optional expansion, so that no plan runs per row.
 void PlanRewriter::optional_expand(PlanLink* link) {
   if ((*link)->op != PlanOp::kApply || (*link)->right->op != PlanOp::kOptional || (*link)->before_procedure) return;
-  const auto& optional = static_cast<const PlanOptional&>(*(*link)->right);
+  const auto& optional = ((*link)->right)->as<PlanOptional>();
   const PlanNode* inner = optional.left;
   std::vector<Expr*> predicates;
   if (inner->op == PlanOp::kFilter) {
-    predicates = static_cast<const PlanFilter*>(inner)->predicates;
+    predicates = inner->as<PlanFilter>().predicates;
     inner = inner->left;
   }
   const bool into = inner->op == PlanOp::kExpandInto;
   if ((inner->op != PlanOp::kExpandAll && !into) || inner->left->op != PlanOp::kArgument) return;
-  const auto& expand = static_cast<const PlanExpand&>(*inner);
+  const auto& expand = inner->as<PlanExpand>();
   const bool all_set = std::all_of(optional.nulls.begin(), optional.nulls.end(), [&](Slot slot) {
     return slot == expand.relationship || (slot == expand.to && !into);
   });
@@ -164,34 +224,31 @@ void PlanRewriter::optional_expand(PlanLink* link) {
 }
 
 // Removes an ORDER BY whose order a leaf provides. If it provides only the first keys, or the order of the input of an
-// aggregation, or may give up, the Top stays and its input ends early.
+// aggregation, the Top stays and its input ends early.
 void PlanRewriter::serve_order(PlanLink* link) {
   if ((*link)->op == PlanOp::kLimit && draft_.uses(Optimisation::kTopRows))
-    return limit_sort_below(*static_cast<const PlanLimit*>(*link));
+    return limit_sort_below((*link)->as<PlanLimit>());
   if ((*link)->op != PlanOp::kSort && (*link)->op != PlanOp::kTop) return;
-  auto* sort = static_cast<PlanSort*>(*link);
+  auto* sort = &(*link)->as<PlanSort>();
   std::vector<OrderKey> keys;
   keys.reserve(sort->keys.size());
   for (const SortKey& key : sort->keys) keys.push_back({key.slot, key.descending});
   PlanLink grouped(aggregation_below(*sort, &keys));
   PlanLink* input = grouped != nullptr ? &grouped->left : &sort->left;
   const OrderSource source = source_of_order(*input, keys);
-  // What is random or meant to fail has to see all rows.
-  if (source.served.keys == 0 || !is_deterministic(*sort->left)) return;
+  if (source.served.keys == 0 || !may_skip_rows(*sort->left)) return;
   const bool scan = is_node_scan(*source.leaf), ties = grouped != nullptr || source.served.keys < sort->keys.size();
-  const Slot gave_up = scan ? kNoSlot : static_cast<const PlanIndexSeek*>(source.leaf)->fallback.gave_up;
-  const bool still_sorts = ties || gave_up != kNoSlot;
-  if ((sort->limit == nullptr && (still_sorts || scan || source.served.merges_list)) || !impose_order(source)) return;
+  if ((sort->limit == nullptr && (ties || scan || source.served.merges_list)) || !impose_order(source)) return;
   expect_fewer_runs(*input, (sort->estimated_rows + 1) / (sort->left->estimated_rows + 1));
-  if (still_sorts) {
+  if (sort->limit != nullptr) fail_late(*input);
+  if (ties) {
     if (grouped != nullptr) count_below(&grouped, {});  // while nothing stands between it and the pattern
+    else recheck_page(link, &draft_);
     auto* limit = draft_.node<PlanLimitWithTies>();
     limit->count = sort->limit;
     limit->skip = sort->skip;
     limit->counts_groups = grouped != nullptr;
-    limit->gave_up = gave_up;
-    for (size_t i = 0; ties && i < source.served.keys; ++i)
-      limit->keys.push_back(expression_of(keys[i], draft_.arena()));
+    for (size_t i = 0; i < source.served.keys; ++i) limit->keys.push_back(expression_of(keys[i], draft_.arena()));
     return draft_.replace(input, limit, *input, (*input)->available, sort->estimated_rows);
   }
   if (!sort->limit) {
@@ -202,6 +259,7 @@ void PlanRewriter::serve_order(PlanLink* link) {
   limit->count = sort->limit;
   limit->skip = sort->skip;
   draft_.replace(link, limit, sort->left, sort->available, sort->estimated_rows);
+  if (draft_.uses(Optimisation::kTopRows)) limit_sort_below(*limit);
 }
 
 }  // namespace graft::cypher

@@ -24,7 +24,7 @@ SlotSet set_of(const std::vector<Slot>& slots) { return {slots.begin(), slots.en
 SlotSet csv_lines_below(const PlanNode* top) {
   SlotSet lines;
   for (const PlanNode* n = top; n != nullptr; n = n->left) {
-    if (n->op == PlanOp::kLoadCsv) lines.insert(static_cast<const PlanLoadCsv*>(n)->line_slot);
+    if (n->op == PlanOp::kLoadCsv) lines.insert(n->as<PlanLoadCsv>().line_slot);
   }
   return lines;
 }
@@ -40,7 +40,7 @@ PlanLink* skip_projections(PlanLink* link, SlotSet* reads) {
 
 // True: nothing was left of the operator, and *link is the one below.
 bool drop_unread_paths(PlanLink* link, const SlotSet& needed) {
-  auto* projection = (*link)->op == PlanOp::kProjection ? static_cast<PlanProjection*>(*link) : nullptr;
+  auto* projection = (*link)->op == PlanOp::kProjection ? &(*link)->as<PlanProjection>() : nullptr;
   if (projection == nullptr || !projection->of_paths) return false;
   std::erase_if(projection->items, [&](const SlotExpr& item) { return !needed.contains(item.slot); });
   if (projection->items.empty()) *link = projection->left;
@@ -53,8 +53,7 @@ bool drop_unread_optional(PlanLink* link, const SlotSet& needed, const Demand& d
   if (demand.every_row || demand.count != nullptr || apply.op != PlanOp::kApply || apply.right->op != PlanOp::kOptional)
     return false;
   const auto is_needed = [&](Slot slot) { return needed.contains(slot); };
-  if (std::ranges::any_of(static_cast<const PlanOptional*>(apply.right)->nulls, is_needed) ||
-      !is_deterministic(*apply.right))
+  if (std::ranges::any_of(apply.right->as<PlanOptional>().nulls, is_needed) || !is_deterministic(*apply.right))
     return false;
   *link = apply.left;
   return true;
@@ -64,7 +63,10 @@ bool drop_unread_optional(PlanLink* link, const SlotSet& needed, const Demand& d
 
 void PlanRewriter::run() {
   rewrite(&draft_.plan().root, SlotSet{});
-  for (PlanSort* top : tops_) pass_bound_down(top);
+  for (PlanSort* top : tops_) {
+    pass_bound_down(top);
+    verifier_.after_rewrite();
+  }
 }
 
 void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
@@ -97,7 +99,7 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
     }
     if ((*link)->op == PlanOp::kEagerAggregation && estimates_.fixed_graph()) {
       group_join_input(*link);
-      group_by_entity(static_cast<PlanAggregation*>(*link));
+      group_by_entity(&(*link)->as<PlanAggregation>());
     }
     if ((*link)->op == PlanOp::kLimit) sort_on_demand(**link);
     if ((*link)->op == PlanOp::kNodeHashJoin || (is_chain_operator(**link) && !in_chain))
@@ -106,19 +108,21 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
     in_chain = is_chain_operator(**link);
     PlanNode* n = *link;
     if (draft_.uses(Optimisation::kProvedLabels)) drop_proved_labels(n, estimates_);
-    if (n->op == PlanOp::kFilter && static_cast<const PlanFilter*>(n)->predicates.empty()) {
+    if (n->op == PlanOp::kFilter && n->as<PlanFilter>().predicates.empty()) {
       *link = n->left;
       continue;
     }
+    verifier_.after_rewrite();
     link = &n->left;
     parent = n;
     may_end_early = n->op == PlanOp::kLimit || n->op == PlanOp::kLimitWithTies ||
                     (may_end_early && !has_trait(*n, OperatorTraits::kDrains));
     const bool semi = n->op == PlanOp::kSemiApply || n->op == PlanOp::kAntiSemiApply;
-    if (semi) choose_semi_join(static_cast<PlanApply*>(n));
+    if (semi) choose_semi_join(&n->as<PlanApply>());
     rewrite_expressions(n);
-    if (n->op == PlanOp::kExpandAll) skip_duplicates(static_cast<PlanExpand*>(n), demand);
-    if (n->op == PlanOp::kTop && estimates_.fixed_graph()) tops_.push_back(static_cast<PlanSort*>(n));
+    if (n->op == PlanOp::kExpandAll) skip_duplicates(&n->as<PlanExpand>(), demand);
+    if (n->op == PlanOp::kTop && estimates_.fixed_graph()) tops_.push_back(&n->as<PlanSort>());
+    if (is_ordered_fallback(*n)) sort_distinct_rows(n, demand);
     Demand on_right = n->right ? demand_on_right(*n, demand) : Demand();
     demand = demand_on_left(*n, std::move(demand), draft_.arena());
     if (!has_trait(*n, OperatorTraits::kNarrows)) {
@@ -128,18 +132,16 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
     }
     std::erase_if(n->available, [&](Slot slot) { return !needed.contains(slot); });
     if (n->op == PlanOp::kExpandAll || n->op == PlanOp::kExpandInto) {
-      auto* expand = static_cast<PlanExpand*>(n);
+      auto* expand = &n->as<PlanExpand>();
       if (!needed.contains(expand->relationship)) expand->relationship = kNoSlot;
     }
-    if (n->op == PlanOp::kPathSearch) batch_paths(static_cast<PlanPathSearch*>(n));
+    if (n->op == PlanOp::kPathSearch) batch_paths(&n->as<PlanPathSearch>());
     if (n->op == PlanOp::kEagerAggregation || n->op == PlanOp::kUnion) needed.clear();
     add_reads(*n, &needed);
     if (has_own_side_effects(*n)) needed.insert(csv_lines.begin(), csv_lines.end());
     if (!n->right) continue;
     // A Merge takes the slots of its left side from there.
-    SlotSet right = semi                      ? on_right.observed
-                    : n->op == PlanOp::kMerge ? created_slots(*static_cast<PlanMerge*>(n))
-                                              : needed;
+    SlotSet right = semi ? on_right.observed : n->op == PlanOp::kMerge ? created_slots(n->as<PlanMerge>()) : needed;
     rewrite(&n->right, right, std::move(on_right));
     if (semi || n->op == PlanOp::kApply) share_runs(n);
     const bool applies = semi || n->op == PlanOp::kApply || n->op == PlanOp::kMerge;
@@ -148,7 +150,7 @@ void PlanRewriter::rewrite(PlanLink* link, SlotSet needed, Demand demand) {
 }
 
 void PlanRewriter::rewrite_expressions(PlanNode* n) {
-  const SearchSubplans* search = n->op == PlanOp::kProcedureCall ? static_cast<PlanProcedureCall*>(n)->search : nullptr;
+  const SearchSubplans* search = n->op == PlanOp::kProcedureCall ? n->as<PlanProcedureCall>().search : nullptr;
   const std::function<void(Expr*)> visit = [&](Expr* e) {
     for (Expr* child : e->children) {
       if (child && child->kind == ExprKind::kCountSubquery && is_value_test(e)) compared_counts_.insert(child);
@@ -187,7 +189,7 @@ void PlanRewriter::rewrite_subquery(Expr* e) {
 // Below an aggregation or DISTINCT, binds only the nodes that it reads and counts the rest of the pattern.
 void PlanRewriter::count_below(PlanLink* top, const SlotSet& needed) {
   if (!has_deterministic_expressions(**top)) return;
-  auto* aggregation = (*top)->op == PlanOp::kEagerAggregation ? static_cast<PlanAggregation*>(*top) : nullptr;
+  auto* aggregation = (*top)->op == PlanOp::kEagerAggregation ? &(*top)->as<PlanAggregation>() : nullptr;
   SlotSet reads;
   PlanLink* link = skip_projections(&(*top)->left, &reads);
   if (aggregation && (*link)->op == PlanOp::kPathSearch && demand_on_left(**top, {}, draft_.arena()).every_row) {
@@ -224,7 +226,7 @@ void PlanRewriter::count_joined(PlanNode* top, const SlotSet& needed) {
     n = n->left;
   } while (n->op == PlanOp::kProjection || n->op == PlanOp::kFilter);
   if (n->op != PlanOp::kValueHashJoin) return;
-  auto* join = static_cast<PlanHashJoin*>(n);
+  auto* join = &n->as<PlanHashJoin>();
   const auto is_read = [&](const PlanNode* side) {
     return std::ranges::any_of(side->available, [&](Slot slot) { return reads.contains(slot); });
   };
@@ -233,7 +235,7 @@ void PlanRewriter::count_joined(PlanNode* top, const SlotSet& needed) {
   if (right && join->keeps_left_order) return;
   join->keeps_left_order = left;
   join->weight = draft_.new_slot(SlotKind::kValue);
-  if (top->op == PlanOp::kEagerAggregation) static_cast<PlanAggregation*>(top)->weight = join->weight;
+  if (top->op == PlanOp::kEagerAggregation) top->as<PlanAggregation>().weight = join->weight;
   for (n = top->left; n != join->left; n = n->left) n->available.push_back(join->weight);
 }
 
@@ -253,7 +255,7 @@ void PlanRewriter::count_rows(PlanNode* chain, PlanAggregation* aggregation) {
 
 // MATCH (:L)-[:T]->() RETURN count(*): the counts are kept with the graph.
 bool PlanRewriter::count_from_store(PlanLink* top, PlanNode* chain) {
-  const auto* aggregation = static_cast<const PlanAggregation*>(*top);
+  const auto* aggregation = &(*top)->as<PlanAggregation>();
   if (!aggregation->grouping.empty() || aggregation->aggregations.size() != 1 ||
       aggregation->aggregations[0].expression->kind != ExprKind::kCountStar)
     return false;

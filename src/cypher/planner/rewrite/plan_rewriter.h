@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cypher/plan/path_search.h"
+#include "cypher/plan/plan_verifier.h"
 #include "cypher/planner/rewrite/demand.h"
 #include "cypher/planner/rewrite/multiway_rewriter.h"
 
@@ -14,8 +15,8 @@ namespace graft::cypher {
 
 class PlanRewriter {
  public:
-  PlanRewriter(PlanDraft* draft, const CardinalityEstimator& estimates)
-      : draft_(*draft), estimates_(estimates), multiway_(draft, estimates) {}
+  PlanRewriter(PlanDraft* draft, const CardinalityEstimator& estimates, PlanVerifier* verifier)
+      : draft_(*draft), estimates_(estimates), verifier_(*verifier), multiway_(draft, estimates) {}
   // Once, before barriers are placed.
   void run();
 
@@ -56,10 +57,12 @@ class PlanRewriter {
   void batch_paths(PlanPathSearch* search);
   void group_by_entity(PlanAggregation* aggregation);
   void sort_on_demand(const PlanNode& limit);
+  void sort_distinct_rows(PlanNode* fallback, const Demand& demand);
   void pass_bound_down(PlanSort* top);
 
   PlanDraft& draft_;
   const CardinalityEstimator& estimates_;
+  PlanVerifier& verifier_;
   MultiwayRewriter multiway_;
   std::set<const Expr*> rewritten_;        // subqueries; an expression may be seen more than once
   std::set<const Expr*> compared_counts_;  // COUNT subqueries that may stop after a few rows

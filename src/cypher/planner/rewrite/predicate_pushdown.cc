@@ -35,7 +35,7 @@ void find_aggregations(const Expr* e, std::vector<const Expr*>* out) {
 // A WHERE evaluates its volatile conjuncts last, so its other conjuncts may move.
 bool is_volatile_in_filter_only(const Clause& clause) {
   if (clause.kind != ClauseKind::kWith) return false;
-  ProjectionClause unfiltered = static_cast<const ProjectionClause&>(clause);
+  ProjectionClause unfiltered = clause.as<ProjectionClause>();
   unfiltered.where = nullptr;
   return !has_volatile_call(&unfiltered);
 }
@@ -128,15 +128,15 @@ class PredicatePushdown {
     // Such a clause must see every row.
     if (has_volatile_call(clause) && !is_volatile_in_filter_only(*clause)) return false;
     if (clause->kind == ClauseKind::kWith || clause->kind == ClauseKind::kReturn)
-      return pass_projection(static_cast<ProjectionClause*>(clause));
+      return pass_projection(&clause->as<ProjectionClause>());
     rows_dropped_ = true;
     if (match_.optional) return false;
     if (clause->kind == ClauseKind::kUnwind) {
-      guard(static_cast<const UnwindClause*>(clause)->list);
+      guard(clause->as<UnwindClause>().list);
       return true;
     }
     if (clause->kind != ClauseKind::kMatch) return false;
-    auto* match = static_cast<MatchClause*>(clause);
+    auto* match = &clause->as<MatchClause>();
     for (const PathPattern* path : match->patterns) guard(path);
     if (!match->optional) take_from(&match->where);
     guard(match->where);
@@ -340,7 +340,7 @@ class PredicatePushdown {
 
 void push_down_predicates(std::span<Clause* const> clauses, const SlotSet& bound, PlanDraft* draft) {
   if (clauses[0]->kind != ClauseKind::kMatch || has_volatile_call(clauses[0])) return;
-  PredicatePushdown(static_cast<MatchClause*>(clauses[0]), bound, draft)
+  PredicatePushdown(&clauses[0]->as<MatchClause>(), bound, draft)
       .run(clauses.subspan(1, std::min(clauses.size() - 1, kMaxClausesPassed)));
 }
 

@@ -17,7 +17,7 @@ struct FoundRelationship {
 };
 
 FoundRelationship relationship_of_expansion(const PlanNode& node) {
-  const auto& expand = static_cast<const PlanExpand&>(node);
+  const auto& expand = node.as<PlanExpand>();
   return {expand.from, expand.to, expand.direction, expand.types};
 }
 
@@ -27,11 +27,11 @@ FoundRelationship relationship_below(const PlanNode* node) {
   if (node->op == PlanOp::kApply) node = node->right;
   if (node->op == PlanOp::kExpandAll || node->op == PlanOp::kExpandInto) return relationship_of_expansion(*node);
   if (node->op == PlanOp::kRelationshipScan) {
-    const auto& scan = static_cast<const PlanRelationshipScan&>(*node);
+    const auto& scan = node->as<PlanRelationshipScan>();
     return {scan.from, scan.to, direction(scan.directed), scan.types};
   }
   if (node->op != PlanOp::kRelationshipIndexSeek) return {};
-  const auto& seek = static_cast<const PlanIndexSeek&>(*node);
+  const auto& seek = node->as<PlanIndexSeek>();
   return {seek.from, seek.to, direction(seek.directed), {seek.label_or_type}};
 }
 
@@ -74,13 +74,13 @@ void drop_end_labels(PlanPathSearch* search, const CardinalityEstimator& estimat
 void drop_proved_labels(PlanNode* node, const CardinalityEstimator& estimates) {
   if (!estimates.fixed_graph()) return;
   if (node->op == PlanOp::kFilter) {
-    drop_label_tests(&static_cast<PlanFilter*>(node)->predicates, relationship_below(node), estimates);
+    drop_label_tests(&node->as<PlanFilter>().predicates, relationship_below(node), estimates);
   } else if (node->op == PlanOp::kOptionalExpandAll || node->op == PlanOp::kOptionalExpandInto) {
-    drop_label_tests(&static_cast<PlanExpand*>(node)->predicates, relationship_of_expansion(*node), estimates);
+    drop_label_tests(&node->as<PlanExpand>().predicates, relationship_of_expansion(*node), estimates);
   } else if (node->op == PlanOp::kPathSearch) {
-    drop_end_labels(static_cast<PlanPathSearch*>(node), estimates);
+    drop_end_labels(&node->as<PlanPathSearch>(), estimates);
   } else if (node->op == PlanOp::kMultiwayJoin) {
-    auto* join = static_cast<PlanMultiwayJoin*>(node);
+    auto* join = &node->as<PlanMultiwayJoin>();
     for (MultiwayStep& step : join->steps) drop_step_labels(&step, estimates);
     for (std::vector<CountedBranch>& branches : join->branches) drop_branch_labels(&branches, estimates);
   }

@@ -25,14 +25,14 @@ SlotSet arguments_read_by(const PlanNode* plan, const std::vector<Slot>& argumen
 // Whether the operator returns the rows for each input row in turn, and regardless of the other input rows.
 bool keeps_rows_apart(const PlanNode& n) {
   if (const Expr* recheck = recheck_of(n)) return recheck->plan == nullptr;
-  if (n.op == PlanOp::kMultiwayJoin) return static_cast<const PlanMultiwayJoin&>(n).weight == kNoSlot;
+  if (n.op == PlanOp::kMultiwayJoin) return n.as<PlanMultiwayJoin>().weight == kNoSlot;
   return has_trait(n, OperatorTraits::kPerRow) && n.op != PlanOp::kApply;
 }
 
 // The cache or join that answers the runs of a subquery, or null.
 const PlanMemoize* cache_of(const PlanNode* plan) {
   while (plan->op == PlanOp::kOptional || recheck_of(*plan) != nullptr) plan = plan->left;
-  return plan->op == PlanOp::kMemoize ? static_cast<const PlanMemoize*>(plan) : nullptr;
+  return plan->op == PlanOp::kMemoize ? &plan->as<PlanMemoize>() : nullptr;
 }
 
 // Whether the rows come from a leaf that finds just these slots, so that rows with equal values follow each other.
@@ -65,7 +65,7 @@ void PlanRewriter::group_join_input(PlanNode* aggregation) {
 }
 
 void PlanRewriter::share_runs(PlanNode* apply) {
-  const auto& plan = static_cast<const PlanApply&>(*apply);
+  const auto& plan = apply->as<PlanApply>();
   const PlanNode& right = without_fallback(*plan.right);
   // Seeks and single expansions have their own ways to serve a batch.
   const bool one_step = right.left == nullptr || (right.left->op == PlanOp::kArgument &&
@@ -85,10 +85,10 @@ bool PlanRewriter::batch_optional(PlanNode* right) {
   const PlanNode* leaf = right->left;
   while (keeps_rows_apart(*leaf)) leaf = leaf->left;
   if (leaf->op != PlanOp::kArgument) return false;
-  const Slot row = static_cast<PlanOptional*>(right)->argument_row = draft_.new_slot(SlotKind::kValue);
+  const Slot row = right->as<PlanOptional>().argument_row = draft_.new_slot(SlotKind::kValue);
   for (PlanNode* n = right->left; n != nullptr; n = n->left) {
     n->available.push_back(row);
-    if (n->op == PlanOp::kExpandAll) static_cast<PlanExpand*>(n)->distinct_within.push_back(row);
+    if (n->op == PlanOp::kExpandAll) n->as<PlanExpand>().distinct_within.push_back(row);
   }
   return true;
 }

@@ -121,7 +121,7 @@ Expr* SummaryBuilder::as_counts(const Expr* single) {
 
 void SummaryBuilder::pass(PlanNode* n) {
   if (n->op == PlanOp::kProjection) {
-    auto* projection = static_cast<PlanProjection*>(n);
+    auto* projection = &n->as<PlanProjection>();
     for (SlotExpr& item : projection->items) {
       if (!lists_.depends_on_path(item.expression)) {
         if (!projection->of_paths) read(item.expression);
@@ -132,9 +132,9 @@ void SummaryBuilder::pass(PlanNode* n) {
       }
     }
   } else if (n->op == PlanOp::kFilter) {
-    for (Expr*& predicate : static_cast<PlanFilter*>(n)->predicates) filter(&predicate);
+    for (Expr*& predicate : n->as<PlanFilter>().predicates) filter(&predicate);
   } else if (n->op == PlanOp::kUnwind) {
-    unwind(&static_cast<PlanUnwind*>(n)->list);
+    unwind(&n->as<PlanUnwind>().list);
   } else {
     SlotSet slots;
     add_reads(*n, &slots);

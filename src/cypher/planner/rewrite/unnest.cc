@@ -45,17 +45,17 @@ bool ensures_label(const PlanNode* n, Slot node, const std::string& label) {
     WorkMeter::steps(1);
     switch (n->op) {
       case PlanOp::kFilter:
-        if (std::ranges::any_of(static_cast<const PlanFilter*>(n)->predicates, is_test)) return true;
+        if (std::ranges::any_of(n->as<PlanFilter>().predicates, is_test)) return true;
         break;
       case PlanOp::kNodeHashJoin:
         if (ensures_label(n->right, node, label)) return true;
         break;
       case PlanOp::kNodeByLabelScan: {
-        const auto& scan = static_cast<const PlanNodeScan&>(*n);
+        const auto& scan = n->as<PlanNodeScan>();
         return scan.node == node && scan.labels[0].name == label;
       }
       case PlanOp::kNodeIndexSeek: {
-        const auto& seek = static_cast<const PlanIndexSeek&>(*n);
+        const auto& seek = n->as<PlanIndexSeek>();
         return seek.entity == node && seek.label_or_type.name == label;
       }
       case PlanOp::kExpandAll:
@@ -75,7 +75,7 @@ void PlanRewriter::drop_repeated_labels(PlanNode* apply) {
   PlanLink* link = &apply->right;
   while ((*link)->left != nullptr && (*link)->left->op != PlanOp::kArgument) link = &(*link)->left;
   if ((*link)->op != PlanOp::kFilter) return;
-  std::vector<Expr*>& predicates = static_cast<PlanFilter*>(*link)->predicates;
+  std::vector<Expr*>& predicates = (*link)->as<PlanFilter>().predicates;
   std::erase_if(predicates, [&](const Expr* e) {
     return is_label_test(e) && ensures_label(apply->left, e->children[0]->slot, e->labels->name);
   });
@@ -108,7 +108,7 @@ void PlanRewriter::choose_semi_join(PlanApply* apply) {
   if (joined == nullptr) return;
   if (apply->right->op == PlanOp::kFilter && draft_.uses(Optimisation::kProvedLabels)) {
     drop_proved_labels(apply->right, estimates_);
-    if (static_cast<const PlanFilter*>(apply->right)->predicates.empty()) apply->right = apply->right->left;
+    if (apply->right->as<PlanFilter>().predicates.empty()) apply->right = apply->right->left;
   }
   // The node's degree answers this one
   if (apply->right->op == PlanOp::kExpandAll && apply->right->left->op == PlanOp::kArgument) return;
@@ -134,7 +134,7 @@ void PlanRewriter::run_once(PlanLink* link) {
       !is_deterministic(*apply->right))
     return;
   if (semi) {
-    static_cast<PlanApply*>(apply)->once = true;
+    apply->as<PlanApply>().once = true;
     return;
   }
   drop_available(apply->right, apply->left->available);

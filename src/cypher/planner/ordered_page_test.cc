@@ -1,0 +1,133 @@
+// The methods of an ordered page (plan_ordered.cc) agree on ties and errors, and a transaction holds only the winner's
+// reads.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "cypher/test_database.h"
+
+namespace graft::cypher {
+namespace {
+
+// The reader 0 follows all 3,000 posts, and the reader 1 the first three. Ten posts share each `day`, and each post has
+// three tags. The post 20 has a `size` of 0.
+class OrderedPages : public testing::Test {
+ protected:
+  void SetUp() override {
+    for (const char* text :
+         {"CREATE CONSTRAINT FOR (r:Reader) REQUIRE r.id IS UNIQUE",
+          "CREATE CONSTRAINT FOR (p:Post) REQUIRE p.id IS UNIQUE", "CREATE INDEX FOR (p:Post) ON (p.day)",
+          "CREATE INDEX FOR (p:Post) ON (p.kind, p.day, p.size)", "UNWIND range(0, 6) AS i CREATE (:Tag {id: i})",
+          "UNWIND range(0, 99) AS i CREATE (:Reader {id: i})",
+          ("UNWIND range(0, 2999) AS n WITH n * 7 % 3000 AS i CREATE (p:Post {id: i, day: i / 10, kind: i % 3, "
+           "size: CASE i WHEN 20 THEN 0 ELSE 1 + i % 2 END})"),
+          "MATCH (p:Post), (t:Tag) WHERE (p.id + t.id) % 7 < 3 WITH * ORDER BY t.id DESC CREATE (p)-[:HAS]->(t)",
+          "MATCH (r:Reader), (p:Post) WHERE r.id = 0 OR (r.id = 1 AND p.id < 3) CREATE (r)-[:FOLLOWS]->(p)",
+          "CALL db.awaitIndexes()"})
+      ASSERT_TRUE(database_.run(text).ok()) << text;
+  }
+
+  std::vector<std::string> rows_of(const std::string& text) {
+    const Result<QueryAnswer> answer = database_.run(text);
+    if (!answer.ok()) return {answer.error().message};
+    std::vector<std::string> rows;
+    for (const auto& row : answer->rows) rows.push_back(graph::to_text(graph::Value::list(row)));
+    return rows;
+  }
+
+  static int64_t hits_of(const PlanDescription& plan) {
+    int64_t hits = 0;
+    for (const auto& [name, value] : plan.arguments) hits += name == "DbHits" ? value.as_integer() : 0;
+    for (const PlanDescription& child : plan.children) hits += hits_of(child);
+    return hits;
+  }
+  int64_t hits_of(const std::string& text) { return hits_of(database_.run("PROFILE " + text).value().profile.value()); }
+
+  InProcessDatabase database_;
+};
+
+TEST_F(OrderedPages, ALoopWithSkipSeesEachRowOnceWhicheverMethodWins) {
+  for (const std::string text :
+       {"MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.id < 60 RETURN p.id ORDER BY p.day DESC",
+        "MATCH (:Tag {id: 1})<-[:HAS]-(p:Post)-[:HAS]->(t) WHERE p.id < 90 RETURN p.id, t.id ORDER BY p.day",
+        "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.kind IN [2, 0] AND p.id < 90 RETURN p.id ORDER BY p.day "
+        "DESC",
+        "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.day IN [1, 3, 4] RETURN p.id ORDER BY p.day DESC",
+        ("MATCH (p:Post)-[:HAS]->(t) WHERE p.id < 30 AND EXISTS { (:Reader {id: 0})-[:FOLLOWS]->(p) } "
+         "RETURN p.id, t.id ORDER BY p.day")}) {
+    database_.set_planner({.optimise = false});
+    std::vector<std::string> all = rows_of(text), seen;
+    ASSERT_GE(all.size(), 30U) << text;
+    for (size_t page = 0; page * 7 < all.size(); ++page) {
+      // A multiple of 5 lets the sort go first.
+      database_.set_planner({.disabled = PlannerOptions::bit(Optimisation::kSampling),
+                             .shake = page % 2 == 0 ? 0U : static_cast<uint32_t>(5 * page + 1 - page % 3)});
+      const std::string paged = text + (page == 0 ? "" : " SKIP " + std::to_string(7 * page)) + " LIMIT 7";
+      seen.append_range(rows_of(paged));
+    }
+    std::ranges::sort(all);
+    std::ranges::sort(seen);
+    EXPECT_EQ(seen, all) << text;
+  }
+}
+
+TEST_F(OrderedPages, AnErrorCountsOnlyIfItsRowWouldReachThePage) {
+  for (const std::string match : {"MATCH (p:Post) WHERE p.id >= 0 AND p.day >= 0 AND ", "MATCH (p:Post) WHERE ",
+                                  "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE ",
+                                  "MATCH (p:Post) WHERE EXISTS { (:Reader {id: 0})-[:FOLLOWS]->(p) } AND "}) {
+    for (const std::string order : {"p.id", "p.day, p.id"}) {
+      const std::string text = match + "10 / p.size > 0 RETURN p.id ORDER BY " + order + " LIMIT ";
+      EXPECT_EQ(rows_of(text + "20").size(), 20U) << text;
+      EXPECT_EQ(rows_of(text + "21"), std::vector<std::string>{"/ by zero"}) << text;
+    }
+  }
+}
+
+TEST_F(OrderedPages, ATransactionHoldsOnlyTheReadsOfTheWinner) {
+  const auto commits_beside = [&](int reader, const std::string& write) {
+    InProcessDatabase::Session session(database_);
+    session.begin();
+    EXPECT_TRUE(session
+                    .run("MATCH (p:Post) WHERE p.id >= 0 AND EXISTS { (:Reader {id: $reader})-[:FOLLOWS]->(p) } "
+                         "RETURN p.id ORDER BY p.id DESC LIMIT 5",
+                         {{"reader", graph::Value::integer(reader)}})
+                    .ok());
+    EXPECT_TRUE(database_.run(write).ok()) << write;
+    EXPECT_TRUE(session.run("CREATE (:Visit)").ok());
+    return session.commit().ok();
+  };
+  // The index wins for the reader 0, and the listing for the reader 1.
+  EXPECT_TRUE(commits_beside(0, "MATCH (p:Post {id: 7}) SET p.id = -7"));
+  EXPECT_FALSE(commits_beside(0, "CREATE (:Post {id: 5000})"));
+  EXPECT_TRUE(commits_beside(1, "CREATE (:Post {id: 5001})"));
+  EXPECT_FALSE(commits_beside(1, "MATCH (r:Reader {id: 1}), (p:Post {id: 900}) CREATE (r)-[:FOLLOWS]->(p)"));
+}
+
+TEST_F(OrderedPages, ANamedFunctionDoesNotKeepThePageFromStopping) {
+  ASSERT_TRUE(
+      database_.run("CALL apoc.custom.declareFunction('isEven(n :: INTEGER) :: BOOLEAN', 'RETURN $n % 2 = 0')").ok());
+  const std::string text = "MATCH (p:Post) WHERE custom.isEven(p.id) RETURN p.id ORDER BY p.id DESC LIMIT 2";
+  EXPECT_EQ(rows_of(text), (std::vector<std::string>{"[2998]", "[2996]"}));
+  EXPECT_LT(hits_of(text), 100);
+}
+
+TEST_F(OrderedPages, WithoutOrderByAPageDoesNotListAllRowsOfItsFirstEntity) {
+  ASSERT_TRUE(database_.run("UNWIND range(0, 59) AS i CREATE (:Post {id: 3000 + i, linked: true})").ok());
+  ASSERT_TRUE(database_
+                  .run("MATCH (a:Post {linked: true}), (b:Post {linked: true}) WHERE a.id < b.id <= a.id + 6 "
+                       "CREATE (a)-[:CITES]->(b)")
+                  .ok());
+  const std::string product =
+      "MATCH (a:Post), (b:Post), (c:Post) WHERE a.id >= 100 AND b.id % 2 = 0 RETURN a.id, b.id, c.id LIMIT 10";
+  const std::string paths = "MATCH (:Post {id: 3000})-[:CITES*1..15]->(e:Post) WHERE e.id >= 3020 RETURN e.id LIMIT 10";
+  EXPECT_TRUE(rows_of(product)[9].starts_with("[100, "));
+  EXPECT_EQ(rows_of(paths), std::vector<std::string>(10, "[3020]"));
+  EXPECT_LT(hits_of(product), 50'000);
+  EXPECT_LT(hits_of(paths), 50'000);
+}
+
+}  // namespace
+}  // namespace graft::cypher
