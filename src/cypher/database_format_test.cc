@@ -7,6 +7,24 @@
 namespace graft::cypher {
 namespace {
 
+void hold_cluster_format(InProcessDatabase& database, uint8_t format) {
+  graph::IdAllocator ids(database.view());
+  graph::GraphTransaction held(database.store().fork(database.store().head()), ids, nullptr);
+  held.set_system_record(graph::kClusterFormatKey, std::string(1, static_cast<char>(format)));
+  database.store().append_head(held.release_fork());
+  database.store().advance_applied();
+}
+
+TEST(DatabaseFormat, TheAnalyzerForCodeWaitsUntilAllMembersHaveIt) {
+  for (const uint8_t format : {10, 11}) {
+    InProcessDatabase database;
+    hold_cluster_format(database, format);
+    const char* const statement =
+        "CREATE FULLTEXT INDEX FOR (s:S) ON EACH [s.name] OPTIONS {indexConfig: {`fulltext.analyzer`: 'code'}}";
+    EXPECT_EQ(database.run(statement).ok(), format == 11);
+  }
+}
+
 TEST(DatabaseFormat, RecordsOfDatabasesLeaveCachedRightsAlone) {
   InProcessDatabase database;
   const Sum128 before = graph::access_version(database.view());
@@ -19,11 +37,7 @@ TEST(DatabaseFormat, RecordsOfDatabasesLeaveCachedRightsAlone) {
 TEST(DatabaseFormat, ClosedRulesShareTheirKeysOnlyOnceAllMembersCanReadThat) {
   for (const uint8_t format : {10, 11}) {
     InProcessDatabase database;
-    graph::IdAllocator ids(database.view());
-    graph::GraphTransaction held(database.store().fork(database.store().head()), ids, nullptr);
-    held.set_system_record(graph::kClusterFormatKey, std::string(1, static_cast<char>(format)));
-    database.store().append_head(held.release_fork());
-    database.store().advance_applied();
+    hold_cluster_format(database, format);
     const char* const type = "{(:A => {a :: INTEGER} CLOSED), (:B => {b :: INTEGER} CLOSED), (:C => {c :: INTEGER})}";
     ASSERT_TRUE(database.run(std::string("ALTER CURRENT GRAPH TYPE SET ") + type).ok());
     const graph::GraphView view = database.view();

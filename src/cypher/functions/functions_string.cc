@@ -1,4 +1,7 @@
 // Functions on strings; positions and lengths are in code points.
+#include <unicode/uchar.h>
+#include <unicode/utf8.h>
+
 #include <string>
 
 #include "cypher/functions/function_helpers.h"
@@ -167,17 +170,42 @@ Value char_length(QueryContext& context, Arguments args) {
   return Value::integer(static_cast<int64_t>(context.text_positions().length(args[0])));
 }
 
-// The result is a single term of the query syntax, which the index's analyzer splits into words. Capital letters are
+// Makes a single term of the query syntax, which the index's analyzer splits into words. Capital letters are
 // escaped too, because AND, OR and NOT are operators.
+std::string escaped_term(std::string_view text) {
+  std::string term;
+  for (const char c : text) {
+    const bool is_harmless = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c & 0x80) != 0;
+    if (!is_harmless) term.push_back('\\');
+    term.push_back(c);
+  }
+  return term;
+}
+
+// The word that a text ends with, or nothing if the text ends with a separator. `joiners` may stand inside the word.
+std::string_view unfinished_word(std::string_view text, std::string_view joiners) {
+  size_t begin = text.size();
+  for (auto at = static_cast<int32_t>(text.size()); at > 0;) {
+    UChar32 c = 0;
+    U8_PREV_OR_FFFD(text.data(), 0, at, c);
+    if ((U_GET_GC_MASK(c) & (U_GC_L_MASK | U_GC_M_MASK | U_GC_ND_MASK)) != 0) begin = static_cast<size_t>(at);
+    else if (c != '_' && (begin == text.size() || !joiners.contains(text[at]))) break;
+  }
+  return text.substr(begin);
+}
+
 Value plain_words(QueryContext& context, Arguments args) {
   const std::string_view text = string_argument(args[0]);
-  context.room_for(2 * text.size());
-  std::string query;
-  for (const char c : text.empty() ? " " : text) {
-    const bool is_harmless = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c & 0x80) != 0;
-    if (!is_harmless) query.push_back('\\');
-    query.push_back(c);
-  }
+  if (args.size() > 1 && args[1].type() != ValueType::kBoolean) throw_type("Boolean", args[1]);
+  const bool last_is_prefix = args.size() > 1 && args[1].as_boolean();
+  context.room_for((last_is_prefix ? 6 : 2) * text.size());
+  std::string query = escaped_term(text.empty() ? " " : text);
+  if (!last_is_prefix) return Value::string(query);
+  // The last word also stays a whole word, so that it is stemmed and its exact matches rank first. Some analyzers take
+  // `os.pa` for the beginning of one word, and others for two words.
+  const std::string_view narrow = unfinished_word(text, ""), wide = unfinished_word(text, ".'");
+  if (!narrow.empty()) query += " " + escaped_term(narrow) + "*";
+  if (wide != narrow) query += " " + escaped_term(wide) + "*";
   return Value::string(query);
 }
 
@@ -215,8 +243,9 @@ void add_string_functions(FunctionTable& t) {
   t.scalar("split(original :: STRING, splitDelimiters :: STRING | LIST<STRING>) :: LIST<STRING>", "String", split,
            "The parts of a string between delimiters.")
       .item_kernel = split_item_kernel;
-  t.scalar("fulltext.plain(text :: STRING) :: STRING", "String", plain_words,
-           "A full-text query for any of the words of a text, in which no character is an operator.");
+  t.scalar("fulltext.plain(text :: STRING, prefix = false :: BOOLEAN) :: STRING", "String", plain_words,
+           "A full-text query for any of the words of a text, in which no character is an operator. With `prefix`, the "
+           "last word may be unfinished.");
   for (const char* name : {"char_length(input :: STRING) :: INTEGER", "character_length(input :: STRING) :: INTEGER"})
     t.scalar(name, "Scalar", char_length, "How many characters a string has.").kernel = length_kernel;
 }

@@ -15,6 +15,7 @@
 #include "graph/search/analysis_version.h"
 #include "graph/search/dictionary_words.h"
 #include "graph/search/fulltext.h"
+#include "graph/search/identifier_parts.h"
 #include "graph/search/search_options.h"
 
 namespace graft::cypher {
@@ -150,6 +151,7 @@ class TextSearch {
   std::vector<TextToken> tokens_of(const TextQuery& query) const {
     std::vector<TextToken> tokens;
     analyzer_.analyze(query.text, 0, &tokens);
+    if (query.kind == Kind::kPhrase) graph::keep_only_parts(&tokens);
     return tokens;
   }
 

@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "graph/search/ascii_words.h"
+#include "graph/search/identifier_parts.h"
 #include "graph/search/language_filters.h"
 #include "graph/search/stop_words.h"
 
@@ -48,6 +49,9 @@ const TextAnalyzer kAnalyzers[] = {
     TextAnalyzer(STEMMED("catalan", "catalan", "Catalan words, stemmed.")),
     TextAnalyzer({"cjk", Words::kBigrams, true, false, true, nullptr,
                   "Chinese, Japanese and Korean text as pairs of characters; English stop words."}),
+    TextAnalyzer({kCodeAnalyzer, Words::kBoundaries, true, false, false, nullptr,
+                  "Identifiers and their parts: SQLCompiler and sql_compiler give sql, compiler and sqlcompiler.",
+                  true}),
     TextAnalyzer(STEMMED("danish", "danish", "Danish words, stemmed.")),
     TextAnalyzer(STEMMED("dutch", "dutch", "Dutch words, stemmed.")),
     TextAnalyzer(
@@ -277,6 +281,42 @@ void split(Words words, bool first_revision, const UnicodeString& text, F&& word
   }
 }
 
+// Calls word(begin, end) for pieces of at most kMaxWordUnits code units.
+template <class F>
+void split_long_word(const UnicodeString& text, int32_t begin, int32_t end, F&& word) {
+  for (; end - begin > kMaxWordUnits; begin = text.getChar32Start(begin + kMaxWordUnits))
+    word(begin, text.getChar32Start(begin + kMaxWordUnits));
+  word(begin, end);
+}
+
+// Each part has a position. Several parts also give one joined term, so that `sqlcomp*` finds `SQLCompiler`.
+uint32_t analyze_identifier(std::span<const std::string_view> parts, uint32_t position, TokenVisitor visit) {
+  std::vector<std::string> terms;
+  UnicodeString whole;
+  for (const std::string_view part : parts) {
+    const UnicodeString lower = lower_each_character(unicode_of(part));
+    whole += lower;
+    split_long_word(lower, 0, lower.length(), [&](int32_t begin, int32_t end) {
+      terms.push_back(utf8_of(lower.tempSubStringBetween(begin, end)));
+    });
+  }
+  for (size_t i = 0; i < terms.size(); ++i) {
+    visit(terms[i], position);
+    if (i == 0 && parts.size() > 1 && whole.length() <= kMaxWordUnits) visit(utf8_of(whole), position);
+    ++position;
+  }
+  return position;
+}
+
+// The case of the letters tells where the parts begin, so the text is split before it is folded.
+uint32_t analyze_code(const UnicodeString& text, uint32_t position, TokenVisitor visit) {
+  split_ideographs(text, [&](int32_t begin, int32_t end) {
+    const std::string word = utf8_of(text.tempSubStringBetween(begin, end));
+    for (const auto& parts : identifier_parts(word)) position = analyze_identifier(parts, position, visit);
+  });
+  return position;
+}
+
 // English: dog's and dog yield the same term.
 void drop_possessive(std::string* word) {
   for (std::string_view ending : {"'s", "\u2019s"})
@@ -358,6 +398,7 @@ uint32_t TextAnalyzer::analyze(std::string_view text, uint32_t position, TokenVi
 }
 
 uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position, TokenVisitor visit) const {
+  if (rules_.name == kCodeAnalyzer) return analyze_code(unicode_of(text), position, visit);
   const bool filtered = rules_.stemmer != nullptr && !is_first_revision();
   UnicodeString folded =
       fold(rules_, revision_, filtered ? unicode_of(split_mutations(rules_.name, text)) : unicode_of(text));
@@ -365,16 +406,15 @@ uint32_t TextAnalyzer::analyze_with_icu(std::string_view text, uint32_t position
     filter(utf8_of(folded.tempSubStringBetween(begin, end)), position++, visit);
   };
   split(rules_.words, is_first_revision(), folded, [&](int32_t begin, int32_t end) {
-    for (; end - begin > kMaxWordUnits && rules_.words != Words::kWhole;
-         begin = folded.getChar32Start(begin + kMaxWordUnits))
-      add(begin, folded.getChar32Start(begin + kMaxWordUnits));
-    add(begin, end);
+    if (rules_.words == Words::kWhole) add(begin, end);
+    else split_long_word(folded, begin, end, add);
   });
   return position;
 }
 
 std::string TextAnalyzer::normalize(std::string_view part, Spelling spelling) const {
   std::string folded = utf8_of(fold(rules_, revision_, unicode_of(part)));
+  if (rules_.name == kCodeAnalyzer) std::erase(folded, '_');
   if (spelling == Spelling::kFolded || rules_.stemmer == nullptr) return folded;
   // No term is this long, and some stemmers take quadratic time.
   if (folded.size() > size_t{8} * kMaxWordUnits) return folded;

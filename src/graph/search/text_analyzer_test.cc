@@ -81,6 +81,16 @@ TEST(TextAnalyzer, Stems) {
   }
 }
 
+TEST(TextAnalyzer, CodeIsSplitIntoIdentifiersAndTheirParts) {
+  for (const char* spelling : {"SQLCompiler", "sql_compiler", "sqlCompiler", "SQL_COMPILER", "__sql__compiler"})
+    EXPECT_EQ(terms("code", spelling), "sql/0 sqlcompiler/0 compiler/1") << spelling;
+  EXPECT_EQ(terms("code", "os.path::join(a-b)"), "os/0 path/1 join/2 a/3 b/4");
+  EXPECT_EQ(terms("code", "utf8Decode"), "utf/0 utf8decode/0 8/1 decode/2");
+  EXPECT_EQ(terms("code", "URLsOfAUser"), "urls/0 urlsofauser/0 of/1 a/2 user/3");
+  EXPECT_EQ(terms("code", "größeÄndern 上海"), "größe/0 größeändern/0 ändern/1 上/2 海/3");
+  EXPECT_EQ(terms("code", "_ a\xff"), "a/0");
+}
+
 TEST(TextAnalyzer, LongWordsAreCut) {
   std::vector<TextToken> tokens;
   TextAnalyzer::find("standard")->analyze(std::string(600, 'x'), 0, &tokens);

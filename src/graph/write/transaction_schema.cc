@@ -11,6 +11,7 @@
 #include "graph/read/stored_format.h"
 #include "graph/search/computed_keys.h"
 #include "graph/search/fulltext.h"
+#include "graph/search/identifier_parts.h"
 #include "graph/search/search_options.h"
 #include "graph/search/search_terms.h"
 #include "graph/value/nested_value.h"
@@ -89,6 +90,10 @@ Status GraphMutations::State::check_tokens(EntityKind entity, const std::vector<
 Status GraphMutations::State::apply_create_index(IndexDefinition definition, bool has_twin) {
   GRAFT_TRY(check_tokens(definition.entity, definition.labels_or_types, definition.keys));
   if (has_pages(definition)) GRAFT_TRY(check_shape(definition));
+  // An older program would index the texts with the default analyzer.
+  if (is_checked() && definition.kind == IndexKind::kFulltext && analyzer_of(definition).name() == kCodeAnalyzer &&
+      !writer.may_write(kFormatWithCodeAnalyzer))
+    return format_is_too_old("The analyzer `code`", kFormatWithCodeAnalyzer);
   if (search_terms_of(definition) != SearchTerms::kAbsent)
     set_search_terms(SearchTerms::kComplete, &definition);  // the history may bring back an unfinished backfill
   const SchemaLookup& lookup = writer.catalog().lookup();
