@@ -361,13 +361,13 @@ Status Server::check_page_origin(std::string_view origin, std::string_view host)
   return config_.disable_auth ? check_origin(origin, host, page_hosts(config_, replica_->status())) : Status();
 }
 
-// A temporary server asks for no password. A client on another machine comes only if the user has set `host`.
+// A temporary or opened server asks for no password. A client on another machine comes only if the user has set `host`.
 Status Server::check_account(const std::string& peer) const {
   const std::array<uint16_t, 2> ports{config_.bolt_port, config_.port};
   if (!env::is_loopback(env::ip_of_peer(peer)) || platform_.is_own_account(peer, ports)) return {};
   return Error{ErrorCode::kForbidden,
-               "This temporary server belongs to another account of the machine. To share it, start it with "
-               "--disable_auth false and a GRAFT_PASSWORD."};
+               "This server has no login, and belongs to another account of the machine, or cannot tell your account "
+               "from /proc/net/tcp. To share its data, start a server with --disable_auth false and a GRAFT_PASSWORD."};
 }
 
 Status Server::check_public_password(const std::string& peer, const env::WebHeaders& headers) const {

@@ -14,7 +14,7 @@ namespace graft::env {
 std::vector<std::string> local_addresses();
 
 // Whether a connection over loopback from `peer` ("address:port") to one of `ports` belongs to this process's user or
-// to root. Also true if the system does not list its sockets.
+// to root. False if the system does not tell whose it is.
 bool is_own_account(std::string_view peer, std::span<const uint16_t> ports);
 
 }  // namespace graft::env
