@@ -19,7 +19,7 @@ graft_layer(env DEPS base
   UNITS "cold posix/aws_* posix/curl_*"
         "cold checked_text crash/crash_record crash/stack_trace host input/downloader input/zip_entry key_pair
               posix/certificate posix/crash_* posix/machine posix/process posix/service posix/supervisor posix/temporary
-              posix/terminal posix/trace posix/sql/*")
+              posix/terminal posix/trace posix/shared/* posix/sql/*")
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
   set_source_files_properties(env/posix/aws_client.cc env/posix/aws_signature.cc env/posix/curl_downloader.cc
     env/posix/curl_percent_encoding.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

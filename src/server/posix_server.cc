@@ -14,6 +14,8 @@
 #include "env/posix/trace.h"
 #include "env/subnet.h"
 #include "env/trace.h"
+#include "server/admin/openable.h"
+#include "server/admin/reports.h"
 #include "server/auth/users.h"
 #include "server/config/advertised.h"
 
@@ -167,6 +169,15 @@ Status PosixServer::start(std::string_view first_password) {
   sum_up_trace();
   if (tls_files(config_) != nullptr) renew_certificates();
   return {};
+}
+
+Result<bool> PosixServer::is_ready_alone() {
+  using enum replication::ReplicaState;
+  const replication::ReplicaStatus status = server_.replica().status();
+  if (status.members.size() > 1) return member_is_not_openable();
+  if (status.state == kFailed || status.state == kRemoved || status.state == kHealing || status.fenced)
+    return Error{ErrorCode::kUnavailable, "its server cannot serve: " + status.reason};
+  return check_ready(server_.replica()).ok();
 }
 
 void PosixServer::stop() {

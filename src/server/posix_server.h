@@ -28,6 +28,8 @@ class PosixServer {
   // `first_password` becomes the default user's password if this start founds the cluster.
   Status start(std::string_view first_password);
   std::string status() const { return server_.status(); }  // any thread, after start
+  // Whether a server that has no other members takes writes yet. An error says why it never will. After start.
+  Result<bool> is_ready_alone();
   // Main thread, after env::take_signals. Returns when the server has stopped.
   void stop();
 

@@ -18,10 +18,12 @@
 #include "env/posix/machine.h"
 #include "env/posix/process.h"
 #include "env/posix/service.h"
+#include "env/posix/shared/holder.h"
 #include "env/posix/supervisor.h"
 #include "env/posix/temporary.h"
 #include "env/posix/trace.h"
 #include "env/trace.h"
+#include "server/admin/openable.h"
 #include "server/admin/reports.h"
 #include "server/auth/users.h"
 #include "server/config/command_line.h"
@@ -74,12 +76,10 @@ Status leave_root(const Config& config) {
 }
 
 // Standard output gets the URI alone, for scripts. False if nobody reads it.
-bool announce(const Config& config) {
-  const std::string host = own_member(config).ip;
-  const bool tls = config.ssl_auth == "required";
+bool announce(const std::string& host, env::SharedPorts ports, bool tls) {
   std::fprintf(stderr, "Graft Browser is at %s://%s\n", tls ? "https" : "http",
-               env::Address{host, config.port}.to_string().c_str());
-  std::printf("%s://%s\n", tls ? "bolt+s" : "bolt", env::Address{host, config.bolt_port}.to_string().c_str());
+               env::Address{host, ports.http}.to_string().c_str());
+  std::printf("%s://%s\n", tls ? "bolt+s" : "bolt", env::Address{host, ports.bolt}.to_string().c_str());
   return std::fflush(stdout) == 0;
 }
 
@@ -92,22 +92,54 @@ void attend_temporary(const PosixServer& server, const Config& config, pid_t par
   while (!reports_ready(server.status())) {
     if (!runs_after(5)) return;
   }
-  if (!announce(config)) return;
+  if (!announce(own_member(config).ip, {config.bolt_port, config.port}, config.ssl_auth == "required")) return;
   while (runs_after(100)) {
   }
 }
 
+// Returns when the server of an opened directory is to stop.
+Status attend_holders(PosixServer& server, env::Holders& holders) {
+  GRAFT_TRY(holders.exit_when_deleted("lock"));
+  while (true) {
+    GRAFT_TRY_ASSIGN(const bool is_ready, server.is_ready_alone());
+    if (is_ready) break;
+    if (!holders.attend(std::chrono::milliseconds(1))) return {};
+  }
+  holders.welcome();
+  while (holders.attend(std::chrono::milliseconds(250))) {
+  }
+  return {};
+}
+
+// Call once the server has locked its directory.
+Status note_whether_openable(const Config& config) {
+  env::PosixFileSystem files;
+  if (!config.is_temporary || !config.disable_auth) return set_openable(files, config.directory, false);
+  // A full disk must not keep a server from starting.
+  if (const Status noted = set_openable(files, config.directory, true); !noted.ok())
+    env::trace(env::TraceLevel::kWarning, "server", "--open may refuse this directory: {}", noted.error().message);
+  return {};
+}
+
+// How a server was started. The server of an opened directory is a temporary one that has holders.
+struct ServingMode {
+  bool is_temporary = false;
+  env::Launch* launch = nullptr;    // -d start
+  env::Holders* holders = nullptr;  // --open
+};
+
 // Runs in the serving process.
-Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, ExtendRegistry extend) {
+Status serve(const ParsedConfig& parsed, const ServingMode& mode, ExtendRegistry extend) {
+  const auto [temporary, launch, holders] = mode;
   const pid_t parent = env::parent_process();
   Config config = parsed.config;
   config.is_temporary = temporary;
   config.needs_own_password = !from_environment("GRAFT_REQUIRE_PASSWORD").empty();
   if (temporary && std::ranges::count(config.given, "directory") == 0) config.directory.clear();
   fill_memory_limits(env::memory_bytes(), &config);
-  GRAFT_TRY(leave_root(config));
+  if (holders == nullptr) GRAFT_TRY(leave_root(config));
   if (config.log_format == "json") env::trace_as_json();
-  const env::TraceOptions trace = trace_options(config, launch == nullptr);
+  const env::TraceOptions trace = trace_options(config, launch == nullptr && holders == nullptr);
   const env::CrashReportOptions crash_log = env::crash_report_options(fmt::format("lgraph_server {}", kVersion), trace);
   if (launch != nullptr) env::supervise({pid_path(config), crash_log, kCrashLoopAdvice}, *launch);
   std::unique_ptr<env::TemporaryFolder> folder;
@@ -123,7 +155,7 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   env::return_free_memory_in_background();
   std::unique_ptr<env::PidFile> pid_file;  // outlives the server: -d restart and -d stop wait until the ports are free
   PosixServer server(config, env::raise_descriptor_limit(), extend);
-  if (Status usable = server.probe(); !usable.ok()) {
+  if (Status usable = server.probe(/*running=*/holders != nullptr); !usable.ok()) {
     // After a restart, no terminal waits for this error.
     if (launch != nullptr) env::write_crash_line(crash_log, usable.error().message);
     return usable;
@@ -136,12 +168,13 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
   if (!parsed.ignored.empty())
     env::trace(env::TraceLevel::kWarning, "config", "{}", ignored_keys_warning(parsed.ignored));
   if (!keys_are_safe) env::trace(env::TraceLevel::kWarning, "server", "core files would have private keys in them");
-  if (config.disable_auth)
+  if (config.disable_auth && holders == nullptr)
     env::trace(env::TraceLevel::kWarning, "config", "disable_auth is true: everybody who connects is an administrator");
   // A clean stop removes the pid file. Unlike a signal handler, this sign also reveals the OOM killer and a power cut.
   if (const Result<bool> left = env::PosixFileSystem().exists(pid_path(config)); left.ok() && *left)
     server.report_crash();
   GRAFT_TRY(server.start(from_environment("GRAFT_PASSWORD", kDefaultPassword)));
+  if (folder == nullptr) GRAFT_TRY(note_whether_openable(config));
   prepare_crash_announcer(config);
   GRAFT_TRY_ASSIGN(pid_file, env::claim_pid_file(pid_path(config)));
   const auto status_socket = env::StatusSocket::open(pid_path(config), [&server] { return server.status(); });
@@ -149,6 +182,11 @@ Status serve(const ParsedConfig& parsed, bool temporary, env::Launch* launch, Ex
     env::trace(env::TraceLevel::kWarning, "server", "-d status will get no answer: {}", status_socket.error().message);
   env::trace(env::TraceLevel::kInfo, "server", "lgraph_server {} serves, node {}", kVersion, config.bolt_raft_node_id);
   if (launch != nullptr) launch->ready();
+  if (holders != nullptr) {
+    const Status attended = attend_holders(server, *holders);
+    server.stop();
+    return attended;
+  }
   env::notify_started();
   if (temporary) {
     attend_temporary(server, config, parent);
@@ -221,7 +259,7 @@ int run_command(Command command, const ParsedConfig& parsed, ExtendRegistry exte
   env::PosixFileSystem files;
   static_cast<void>(backup::read_passphrase(files, parsed.config.backup_key_file));
   const std::unique_ptr<env::Launch> launch = background ? env::go_to_background() : nullptr;
-  const Status status = serve(parsed, command == Command::kTemporary, launch.get(), extend);
+  const Status status = serve(parsed, {.is_temporary = command == Command::kTemporary, .launch = launch.get()}, extend);
   if (!status.ok() && launch != nullptr) env::trace(env::TraceLevel::kError, "server", "{}", status.error().message);
   env::trace_flush();
   if (status.ok()) return 0;
@@ -254,6 +292,34 @@ Result<ParsedConfig> load(const CommandLine& line) {
   return parsed;
 }
 
+// The server names its files relative to the working directory, so it follows a directory that is renamed, and never
+// writes into another one that has taken its name.
+Status serve_opened(env::Holders& holders, ExtendRegistry extend) {
+  env::PosixFileSystem files;
+  GRAFT_TRY_ASSIGN(const raft::MemberId id, claim_working_directory(files, holders.is_restart()));
+  const CommandLine line{.command = Command::kTemporary,
+                         .flags = {{"directory", "."},
+                                   {"log_dir", "logs"},
+                                   {"bolt_raft_node_id", std::to_string(id)},
+                                   {"bolt_port", std::to_string(holders.ports().bolt)},
+                                   {"port", std::to_string(holders.ports().http)}}};
+  GRAFT_TRY_ASSIGN(const ParsedConfig parsed, load(line));
+  const Status served = serve(parsed, {.is_temporary = true, .holders = &holders}, extend);
+  env::trace_flush();
+  return served;
+}
+
+int hold_directory(const std::string& directory, ExtendRegistry extend) {
+  if (const std::string problem = unexpanded_path_problem(directory); !problem.empty())
+    return complain(fmt::format("cannot open {}: {}.", directory, problem));
+  const Status held = env::hold_shared_server(
+      directory, {.serve = [extend](env::Holders& holders) { return serve_opened(holders, extend); },
+                  .announce = [](env::SharedPorts ports) { return announce("127.0.0.1", ports, /*tls=*/false); }});
+  if (held.ok()) return 0;
+  const std::string& reason = held.error().message;
+  return complain(fmt::format("cannot open {}: {}{}", directory, reason, reason.ends_with('.') ? "" : "."));
+}
+
 }  // namespace
 
 int run_program(const std::vector<std::string>& arguments, ExtendRegistry extend) {
@@ -266,6 +332,7 @@ int run_program(const std::vector<std::string>& arguments, ExtendRegistry extend
     case Command::kVersion:
       std::printf("lgraph_server %.*s (Graft)\n", static_cast<int>(kVersion.size()), kVersion.data());
       return 0;
+    case Command::kOpen: return hold_directory(line->directory, extend);
     default: break;
   }
   const Result<ParsedConfig> parsed = load(*line);

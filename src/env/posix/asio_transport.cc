@@ -8,6 +8,7 @@
 
 #include "env/posix/io_thread.h"
 #include "env/posix/server_tls.h"
+#include "env/posix/shared/listeners.h"
 #include "env/posix/stream_connection.h"
 #include "env/trace_limited.h"
 
@@ -148,8 +149,11 @@ Result<Tcp::endpoint> resolve_now(const Address& address) {
 
 Status open_acceptor(Tcp::acceptor& socket, const Tcp::endpoint& endpoint, const Address& address) {
   SystemError error;
-  socket.open(endpoint.protocol(), error);
-  if (!error) socket.set_option(Tcp::acceptor::reuse_address(true), error);
+  Descriptor lent = lent_listener(endpoint.port());
+  const bool is_bound = static_cast<bool>(lent);
+  if (is_bound) socket.assign(endpoint.protocol(), lent.release(), error);
+  else socket.open(endpoint.protocol(), error);
+  if (!error && !is_bound) socket.set_option(Tcp::acceptor::reuse_address(true), error);
   // With these two, accept never waits.
   if (!error) socket.non_blocking(true, error);
   if (!error) socket.set_option(Tcp::acceptor::enable_connection_aborted(true), error);
@@ -157,7 +161,7 @@ Status open_acceptor(Tcp::acceptor& socket, const Tcp::endpoint& endpoint, const
     SystemError ignored;  // :: accepts IPv4 too where the system allows it
     socket.set_option(asio::ip::v6_only(false), ignored);
   }
-  if (!error) socket.bind(endpoint, error);
+  if (!error && !is_bound) socket.bind(endpoint, error);
   if (!error) socket.listen(asio::socket_base::max_listen_connections, error);
   if (error == boost::system::errc::address_not_available) {
     return Error{ErrorCode::kNotFound, "this machine has no such address"};

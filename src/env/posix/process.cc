@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -31,23 +32,6 @@ Error system_error(const std::string& path, const char* operation) {
   return {ErrorCode::kIo, path + ": " + operation + ": " + std::strerror(errno)};
 }
 
-void redirect_to_null() {
-  const int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
-  if (null < 0) return;
-  for (int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(null, descriptor);
-  ::close(null);
-}
-
-std::string read_all(int descriptor) {
-  std::string text;
-  char buffer[512];
-  while (true) {
-    const ssize_t n = ::read(descriptor, buffer, sizeof buffer);
-    if (n > 0) text.append(buffer, static_cast<size_t>(n));
-    if (n == 0 || (n < 0 && errno != EINTR)) return text;
-  }
-}
-
 sigset_t watched_signals() {
   sigset_t set;
   sigemptyset(&set);
@@ -58,6 +42,23 @@ sigset_t watched_signals() {
 }  // namespace
 
 // ---- daemon ----
+
+void redirect_standard_streams_to_null() {
+  const int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
+  if (null < 0) return;
+  for (int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(null, descriptor);
+  ::close(null);
+}
+
+std::string read_to_end(int descriptor) {
+  std::string text;
+  char buffer[512];
+  while (true) {
+    const ssize_t n = ::read(descriptor, buffer, sizeof buffer);
+    if (n > 0) text.append(buffer, static_cast<size_t>(n));
+    if (n == 0 || (n < 0 && errno != EINTR)) return text;
+  }
+}
 
 Launch::~Launch() {
   if (pipe_ >= 0) ::close(pipe_);
@@ -93,11 +94,11 @@ std::unique_ptr<Launch> go_to_background() {
   if (child == 0) {
     ::close(ends[0]);
     ::setsid();
-    redirect_to_null();
+    redirect_standard_streams_to_null();
     return std::make_unique<Launch>(ends[1]);
   }
   ::close(ends[1]);
-  const std::string word = read_all(ends[0]);
+  const std::string word = read_to_end(ends[0]);
   if (!word.empty() && word[0] == kReady) std::exit(0);
   std::fprintf(stderr, "%s\n",
                word.empty() ? "lgraph_server: ended before its ports were open; see its log" : word.c_str() + 1);
@@ -136,7 +137,7 @@ std::optional<pid_t> pid_file_holder(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return std::nullopt;
   const bool held = ::flock(descriptor, LOCK_SH | LOCK_NB) != 0;
-  const std::string text = held ? read_all(descriptor) : std::string();
+  const std::string text = held ? read_to_end(descriptor) : std::string();
   ::close(descriptor);
   const long pid = std::strtol(text.c_str(), nullptr, 10);
   return pid > 0 ? std::optional<pid_t>(static_cast<pid_t>(pid)) : std::nullopt;
@@ -169,6 +170,12 @@ Signal wait_for_signal(Duration timeout) {
       return Signal::kStop;
     }
   }
+}
+
+int stop_signal_descriptor() {
+  sigset_t set = watched_signals();
+  sigdelset(&set, kWakeUpSignal);
+  return ::signalfd(-1, &set, SFD_CLOEXEC);
 }
 
 void wake_up() { ::kill(::getpid(), kWakeUpSignal); }

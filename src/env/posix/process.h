@@ -28,6 +28,11 @@ class Launch {
   int pipe_;
 };
 
+void redirect_standard_streams_to_null();
+
+// Reads from a file descriptor until its end or an error.
+std::string read_to_end(int descriptor);
+
 // Forks; call before any thread exists. Returns in the child only, which has a session of its own and stdin, stdout and
 // stderr at /dev/null. The parent waits for the child's report and exits.
 std::unique_ptr<Launch> go_to_background();
@@ -55,6 +60,8 @@ void take_signals();
 enum class Signal { kStop, kWakeUp, kTimeout };
 Signal wait_for_signal(Duration timeout);  // 0: for ever
 void wake_up();                            // any thread: wait_for_signal returns kWakeUp
+// A new file descriptor for poll(), which is readable while SIGTERM or SIGINT is pending.
+int stop_signal_descriptor();
 
 // Whether `directory` is writable, or can be created. Writes nothing.
 Status check_directory_writable(const std::string& directory);

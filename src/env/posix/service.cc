@@ -8,11 +8,9 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -23,6 +21,7 @@
 
 #include "env/posix/crash_report.h"
 #include "env/posix/process.h"
+#include "env/posix/unix_socket.h"
 
 namespace graft::env {
 namespace {
@@ -52,19 +51,6 @@ void give_folder(int folder, std::string_view prefix, const passwd& user) {
   ::closedir(entries);
 }
 
-// Of a Unix socket. A name that begins with @ is abstract: it has no file.
-struct UnixAddress {
-  explicit UnixAddress(std::string_view name)
-      : size(static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) +
-                                    name.copy(address.sun_path, sizeof address.sun_path))) {
-    if (name.starts_with('@')) address.sun_path[0] = '\0';
-  }
-  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&address); }
-
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  socklen_t size;
-};
-
 // A socket file would be in the way of those who copy the directory, and its path may be too long.
 UnixAddress status_address(const struct stat& pid_file) {
   return UnixAddress(fmt::format("@graft-status-{}-{}", pid_file.st_dev, pid_file.st_ino));
@@ -72,10 +58,8 @@ UnixAddress status_address(const struct stat& pid_file) {
 
 // The process at the other end, if it is root's or `user`'s. Its number is 0 if our PID namespace does not contain it.
 std::optional<pid_t> peer_of_root_or(uid_t user, int connection) {
-  ucred peer{};
-  socklen_t size = sizeof peer;
-  if (::getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return std::nullopt;
-  return peer.uid == 0 || peer.uid == user ? std::optional(peer.pid) : std::nullopt;
+  const std::optional<ucred> peer = peer_credentials(connection);
+  return peer && (peer->uid == 0 || peer->uid == user) ? std::optional(peer->pid) : std::nullopt;
 }
 
 void answer_status(int listener, const std::function<std::string()>& status) {

@@ -71,6 +71,9 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
       line.file = value;
     } else if (name == "-d" || name == "--mode") {
       GRAFT_TRY_ASSIGN(line.command, command_of(value));
+    } else if (name == "--open") {
+      if (value.empty()) return bad("--open needs a directory, and its value is empty.");
+      line.directory = value;
     } else if (name == "-v") {
       line.flags.emplace_back("verbose", value);
     } else if (name.starts_with("--")) {
@@ -80,6 +83,13 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
     }
   }
   if (check) line.command = Command::kCheck;  // overrides -d
+  if (!line.directory.empty()) {
+    // An option would take effect only for the one program that happens to start the server.
+    if (temporary || line.command != Command::kRun || !line.file.empty() || !line.flags.empty())
+      return bad(
+          "--open takes no other options, because programs share its server. To set keys, use -c or --temporary.");
+    line.command = Command::kOpen;
+  }
   if (!temporary) return line;
   // A real server's file would open its data, at its address, without a login.
   if (!line.file.empty()) return bad("--temporary reads no configuration file: give keys as flags, --KEY VALUE.");
@@ -91,6 +101,7 @@ Result<CommandLine> parse_command_line(const std::vector<std::string>& arguments
 std::string help_text() {
   return R"(lgraph_server -c FILE [-d run|start|stop|restart|status] [--check] [--KEY VALUE ...]
 lgraph_server --temporary [--KEY VALUE ...]
+lgraph_server --open DIRECTORY
 
   -c FILE      the configuration, a JSON file
   -d run       serves in the foreground (the default)
@@ -101,6 +112,8 @@ lgraph_server --temporary [--KEY VALUE ...]
   --check      checks and explains the configuration; starts nothing and writes nothing
   --temporary  a throw-away server on free ports of 127.0.0.1, without logins. Prints its URI when it takes writes, and
                ends with its parent process. Its data is deleted, unless --directory is given
+  --open       joins the server of this directory, or starts one, for this account alone. Prints its URI, and ends with
+               its parent process. The server ends some seconds after the last such process
   --version    the version
   --help       this text
 

@@ -8,11 +8,24 @@
 
 namespace graft::server {
 
-enum class Command { kRun, kTemporary, kStart, kStop, kRestart, kStatus, kCheck, kVersion, kHelp, kHelpMarkdown };
+enum class Command {
+  kRun,
+  kTemporary,
+  kOpen,
+  kStart,
+  kStop,
+  kRestart,
+  kStatus,
+  kCheck,
+  kVersion,
+  kHelp,
+  kHelpMarkdown
+};
 
 struct CommandLine {
   Command command = Command::kRun;
   std::string file;                                        // -c; empty: none
+  std::string directory;                                   // --open
   std::vector<std::pair<std::string, std::string>> flags;  // configuration keys
 };
 
