@@ -1,6 +1,7 @@
 //! lgraph_cli: Graft's command-line client, interactive and for scripts.
 
 mod bolt;
+mod open;
 mod options;
 mod print;
 mod script;
@@ -41,7 +42,7 @@ fn wrong_use(reason: &str) -> ExitCode {
     ExitCode::from(2)
 }
 
-fn run(options: Options) -> ExitCode {
+fn run(mut options: Options) -> ExitCode {
     let mut file = None;
     if let Some(path) = options.file {
         match File::open(&path) {
@@ -51,6 +52,20 @@ fn run(options: Options) -> ExitCode {
     }
     let interactive =
         options.statement.is_none() && file.is_none() && !options.non_interactive && io::stdin().is_terminal();
+    if let Some(directory) = &options.directory {
+        match open::open(directory) {
+            Ok(opened) => {
+                if interactive {
+                    style::say(&opened.browser_notice);
+                }
+                options.target = opened.target;
+            }
+            Err(reason) => {
+                style::say(&format!("lgraph_cli: {}", print::text::printable(&reason)));
+                return ExitCode::from(3);
+            }
+        }
+    }
     let question = format!("Password of {}: ", options.user);
     let password = options.password.or_else(|| std::env::var("GRAFT_PASSWORD").ok());
     let mut tries = if password.is_some() || options.token.is_some() { 0 } else { LOGIN_TRIES };

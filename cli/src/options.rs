@@ -10,6 +10,8 @@ use crate::bolt::tls::Identity;
 use crate::bolt::token::Token;
 use crate::print::output::Format;
 
+const DEFAULT_URI: &str = "neo4j://127.0.0.1:7687";
+
 pub const HELP: &str = "\
 Runs Cypher statements on a Graft cluster, interactively or from a script.
 
@@ -20,6 +22,7 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
   -a, --uri URI        neo4j://HOST:PORT[,HOST:PORT]... finds the leader and follows it after a failover;
                        bolt://HOST:PORT uses one member. Scheme with +s: TLS; +ssc: TLS with any certificate
                        (default: GRAFT_URI, or neo4j://127.0.0.1:7687)
+  --open DIRECTORY     in place of a URI: joins the server of this directory, or starts one
   -u, --user NAME      (default: GRAFT_USER, or admin)
   --token-file FILE    logs in with an identity provider's token instead of user and password; read again for each
                        connection (default: GRAFT_TOKEN_FILE, or the token itself in GRAFT_TOKEN)
@@ -48,6 +51,7 @@ exit status: 0 success, 1 a statement failed, 2 usage error, 3 no connection or 
 examples:
   lgraph_cli                                                  the shell
   lgraph_cli 'MATCH (n) RETURN count(n)'                      one statement
+  lgraph_cli --open graph                                     the shell on a directory, without a running server
   lgraph_cli -f csv 'MATCH (p:person) RETURN p.id, p.name' >people.csv
   lgraph_cli -a neo4j://db1,db2,db3 <schema.cypher            a script, using any of three members to find the leader
   lgraph_cli -f json ':cluster' | jq -r 'select(.role == \"leader\").address'
@@ -55,6 +59,8 @@ examples:
 
 pub struct Options {
     pub target: Target,
+    /// If given, its shared server takes the place of `target`.
+    pub directory: Option<String>,
     pub identity: Option<Identity>,
     pub user: String,
     /// Only from a command line in TuGraph's form, with --ip or --port.
@@ -120,7 +126,7 @@ fn tugraph_uri(ip: &str, port: &str) -> String {
 /// Parses the arguments after the program name. Errors are single lines for the user.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String> {
     let variable = |name: &str, default: &str| env::var(name).unwrap_or_else(|_| default.to_owned());
-    let mut uri = variable("GRAFT_URI", "neo4j://127.0.0.1:7687");
+    let (mut uri, mut directory) = (None, None);
     let mut user = variable("GRAFT_USER", "admin");
     let mut token_file = variable("GRAFT_TOKEN_FILE", "");
     let mut database = String::new();
@@ -133,7 +139,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
-            Short('a') | Long("uri" | "address") => uri = value_of(&mut parser)?,
+            Short('a') | Long("uri" | "address") => uri = Some(value_of(&mut parser)?),
+            Long("open") => directory = Some(value_of(&mut parser)?),
             Short('u') | Long("user" | "username") => user = value_of(&mut parser)?,
             Short('d') | Long("database" | "graph") => {
                 database = value_of(&mut parser)?;
@@ -190,17 +197,24 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
         return Err("give either a script's file or a statement".to_owned());
     }
     if ip.is_some() || port.is_some() {
-        uri = tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687"));
+        uri = Some(tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687")));
         format = format.or(Some(Format::Table));
     } else if password.is_some() {
         return Err("others can see a password on the command line: set GRAFT_PASSWORD instead".to_owned());
     }
+    if directory.is_some() && uri.is_some() {
+        return Err("give either --open or a server's address".to_owned());
+    }
+    // With --open, the address, the token and the certificate in the environment are meant for another server.
+    let is_remote = directory.is_none();
+    let uri = uri.unwrap_or_else(|| if is_remote { variable("GRAFT_URI", DEFAULT_URI) } else { DEFAULT_URI.to_owned() });
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
-    let identity = identity_of(&certificate, &key, target.security)?;
-    let token = token_of(token_file, variable("GRAFT_TOKEN", ""));
+    let identity = if is_remote { identity_of(&certificate, &key, target.security)? } else { None };
+    let token = token_of(token_file, variable("GRAFT_TOKEN", "")).filter(|_| is_remote);
     token.as_ref().map(Token::read).transpose()?;
     Ok(Wish::Run(Box::new(Options {
         target,
+        directory,
         identity,
         user,
         password,

@@ -72,6 +72,7 @@ CLI::App* add_restore(CLI::App& app, Arguments& given) {
       ->type_name("TIME|BOOKMARK")
       ->check(refuse_empty);
   options.target.add_options(*restore, "Without --to: restore this database into the cluster at --uri");
+  to->excludes("--open");
   restore->add_option("--as", options.name, "Its name there; by default the same")
       ->type_name("NAME")
       ->check(refuse_empty)

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "env/posix/shared/open_directory.h"
 #include "env/posix/terminal.h"
 #include "server/bolt/messages.h"
 #include "tables/answer_parts.h"
@@ -38,16 +39,23 @@ RecordHandler decoding_rows(const RowHandler& on_row) {
 
 }  // namespace
 
-Result<Client> Client::connect(const Target& target, Mode mode) {
+Result<Client> Client::connect(const Target& given, Mode mode) {
+  Target target = given;
+  if (!given.directory.empty()) {
+    // A token or a certificate in the environment is meant for another server.
+    target = {.user = given.user, .database = given.database, .allow_stale = given.allow_stale};
+    GRAFT_TRY_ASSIGN(target.uri, env::open_directory(given.directory));
+  }
   GRAFT_TRY_ASSIGN(Uri uri, parse_uri(target.uri));
   if (target.certificate.chain.empty() && !target.certificate.key.empty())
     return Error{ErrorCode::kInvalidArgument, "--client-key needs its certificate: give --client-cert"};
   if (!target.certificate.chain.empty() && uri.tls == env::ClientTls::kOff)
     return Error{ErrorCode::kInvalidArgument, "--client-cert needs TLS: add +s or +ssc to the scheme of --uri"};
-  const char* given = std::getenv(target.password_variable);
+  const char* known = std::getenv(target.password_variable);
+  if (known == nullptr && !given.directory.empty() && target.user == Target().user) known = "";
   const std::string prompt = target.user.empty() ? "Password at " + target.uri : "Password of " + target.user;
   GRAFT_TRY_ASSIGN(const std::string token, target.token());
-  std::string password = !token.empty() ? "" : given != nullptr ? given : env::ask_password(prompt + ": ").value_or("");
+  std::string password = !token.empty() ? "" : known != nullptr ? known : env::ask_password(prompt + ": ").value_or("");
   Client client(target, std::move(uri), std::move(password), mode);
   GRAFT_TRY(client.reconnect());
   if (mode == Mode::kRead && client.is_graft_) GRAFT_TRY(client.confirm_with_leader());

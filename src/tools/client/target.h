@@ -2,6 +2,7 @@
 
 // Where a program connects, and as whom. The options and their defaults are those of lgraph_cli.
 
+#include <cstdlib>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@ inline std::string refuse_empty(const std::string& value) { return value.empty()
 
 struct Target {
   std::string uri = "neo4j://127.0.0.1:7687";
+  std::string directory;       // if given, its shared server takes the place of the URI and of the login
   std::string user = "admin";  // empty: the server's first user
   std::string database;        // empty: the user's home database
   env::ClientCertificate certificate;
@@ -41,9 +43,15 @@ struct Target {
   // app: a CLI::App. A template, so that only programs compile CLI11.
   template <class App>
   void add_options(App& app, const std::string& database_help) {
-    app.add_option("--uri", uri, "The cluster (neo4j://) or one member (bolt://); +s or +ssc for TLS")
-        ->envname("GRAFT_URI")
-        ->capture_default_str();
+    // CLI11 would count GRAFT_URI as --uri, and so refuse --open wherever that variable is set.
+    if (const char* const usual = std::getenv("GRAFT_URI"); usual != nullptr && *usual != '\0') uri = usual;
+    auto* const uri_option = app.add_option("--uri", uri,
+                                            "The cluster (neo4j://) or one member (bolt://); +s or +ssc for TLS. By "
+                                            "default GRAFT_URI, or neo4j://127.0.0.1:7687");
+    app.add_option("--open", directory, "In place of --uri: join the server of this directory, or start one")
+        ->type_name("DIRECTORY")
+        ->check(refuse_empty)
+        ->excludes(uri_option);
     app.add_option("--user", user, "The password is read from GRAFT_PASSWORD or asked for")
         ->envname("GRAFT_USER")
         ->capture_default_str();

@@ -354,10 +354,21 @@ void warn_of_unused_options(const CLI::App& app, const Arguments& a, const Impor
 // The options that a continued import must repeat: all but those that say how to reach the cluster, or what to do
 // about a bad row. The user may have to skip the row that has ended the first run.
 std::string options_of_import(const CLI::App& app, const Arguments& a) {
-  const std::set<std::string> left_out{
-      "--resume", "--continue-on-error", "--continue_on_error", "--bad-rows",   "--online",      "--uri",
-      "--user",   "--username",          "--password",          "--token-file", "--client-cert", "--client-key",
-      "--ends",   "--relationships"};
+  const std::set<std::string> left_out{"--resume",
+                                       "--continue-on-error",
+                                       "--continue_on_error",
+                                       "--bad-rows",
+                                       "--online",
+                                       "--uri",
+                                       "--user",
+                                       "--username",
+                                       "--password",
+                                       "--token-file",
+                                       "--client-cert",
+                                       "--client-key",
+                                       "--ends",
+                                       "--relationships",
+                                       "--open"};
   std::string text = "--user " + a.target.user;
   for (const CLI::Option* option : app.get_options()) {
     const std::string name = "--" + option->get_single_name();  // get_name() is empty for a hidden option
@@ -376,8 +387,10 @@ std::string options_of_import(const CLI::App& app, const Arguments& a) {
 
 ImportCommand command_of_import(env::FileSystem& files, const CLI::App& app, const Arguments& a, TableOrigin origin,
                                 const ImportPlan& plan) {
-  ImportCommand command{
-      .uri = a.target.uri, .inputs = plan.graph_options.paths, .resumes = a.resume, .merges = a.importer.merges};
+  ImportCommand command{.uri = a.target.directory.empty() ? a.target.uri : a.target.directory,
+                        .inputs = plan.graph_options.paths,
+                        .resumes = a.resume,
+                        .merges = a.importer.merges};
   if (origin == TableOrigin::kPostgres) {
     command.obstacle = "PostgreSQL's snapshot ends with the importer";
     return command;
@@ -525,6 +538,10 @@ Status run(const CLI::App& app, Arguments& a) {
     return bad_input(
         "--from: the scheme must be postgresql, neo4j or bolt. Give an SQLite file by its path. For any other "
         "database, export each table to a CSV or Parquet file, and give that folder of tables");
+  if (!a.target.directory.empty()) {
+    if (!a.to.empty()) return bad_input("--open imports through the directory's server: leave out --to");
+    a.online = true;
+  }
   GRAFT_TRY(check_copy_options(app, copies, copies || origin == TableOrigin::kPostgres));
   GRAFT_TRY(check_table_options(app, origin));
   GRAFT_TRY(check_neo4j_options(app));
@@ -549,7 +566,8 @@ Status run(const CLI::App& app, Arguments& a) {
   if (a.dry_run) return bad_input("there is no dry run: import into a directory that you remove afterwards");
   if (!a.url.empty()) return bad_input("Graft imports through Bolt: give --uri neo4j://HOST:7687 in place of --url");
   if (!a.online && a.to.empty() && !a.configuration.empty()) a.to = "./db";  // TuGraph's default
-  if (a.online != a.to.empty()) return bad_input("give either --to DATADIR or --online; --help has examples");
+  if (a.online != a.to.empty())
+    return bad_input("give either --to DATADIR or --online, or --open DIRECTORY; --help has examples");
   if (const std::string problem = unexpanded_path_problem(a.to); !problem.empty())
     return bad_input("--to: {}", problem);
   if (!a.password.empty()) setenv("GRAFT_PASSWORD", a.password.c_str(), 1);
