@@ -364,10 +364,12 @@ Status Server::check_page_origin(std::string_view origin, std::string_view host)
 // A temporary or opened server asks for no password. A client on another machine comes only if the user has set `host`.
 Status Server::check_account(const std::string& peer) const {
   const std::array<uint16_t, 2> ports{config_.bolt_port, config_.port};
-  if (!env::is_loopback(env::ip_of_peer(peer)) || platform_.is_own_account(peer, ports)) return {};
+  // A connection that was reset before it was accepted has no address, but its requests can still be read.
+  const bool is_from_other_machine = peer.contains(':') && !env::is_loopback(env::ip_of_peer(peer));
+  if (is_from_other_machine || platform_.is_own_account(peer, ports)) return {};
   return Error{ErrorCode::kForbidden,
-               "This server has no login, and belongs to another account of the machine, or cannot tell your account "
-               "from /proc/net/tcp. To share its data, start a server with --disable_auth false and a GRAFT_PASSWORD."};
+               "This server has no login, and belongs to another account of the machine, or cannot tell your account. "
+               "To share its data, start a server with --disable_auth false and a GRAFT_PASSWORD."};
 }
 
 Status Server::check_public_password(const std::string& peer, const env::WebHeaders& headers) const {
