@@ -10,15 +10,14 @@ import hashlib
 import sys
 from pathlib import Path
 
-import neo4j
-
 import graft
+import neo4j
 
 SCHEMA = [
     "CREATE CONSTRAINT IF NOT EXISTS FOR (f:File) REQUIRE f.path IS UNIQUE",
     "CREATE CONSTRAINT IF NOT EXISTS FOR (n:Name) REQUIRE n.name IS UNIQUE",
-    "CREATE FULLTEXT INDEX definitions IF NOT EXISTS FOR (d:Definition) ON EACH [d.name]"
-    " OPTIONS {indexConfig: {`fulltext.analyzer`: 'code'}}",
+    """CREATE FULLTEXT INDEX definitions IF NOT EXISTS FOR (d:Definition) ON EACH [d.name]
+       OPTIONS {indexConfig: {`fulltext.analyzer`: 'code'}}""",
 ]
 
 # One transaction replaces a file's definitions, so a search never sees half of a file.
