@@ -207,7 +207,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     }
     // With --open, the address, the token and the certificate in the environment are meant for another server.
     let is_remote = directory.is_none();
-    let uri = uri.unwrap_or_else(|| if is_remote { variable("GRAFT_URI", DEFAULT_URI) } else { DEFAULT_URI.to_owned() });
+    let uri =
+        uri.unwrap_or_else(|| if is_remote { variable("GRAFT_URI", DEFAULT_URI) } else { DEFAULT_URI.to_owned() });
     let target = Target::parse(&uri).map_err(|reason| format!("the URI is wrong: {reason}"))?;
     let identity = if is_remote { identity_of(&certificate, &key, target.security)? } else { None };
     let token = token_of(token_file, variable("GRAFT_TOKEN", "")).filter(|_| is_remote);

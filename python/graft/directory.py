@@ -59,5 +59,5 @@ class Directory:
 
 
 def open(directory: str | os.PathLike[str]) -> Directory:
-    """Joins the server of a directory, or starts one. Creates a missing directory. Raises StartError with the reason."""
+    """Joins the server of a directory, or starts one. Creates a missing directory. Raises StartError if it cannot."""
     return Directory(directory)

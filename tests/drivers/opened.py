@@ -15,7 +15,7 @@ __all__ = ["ask", "end_servers", "graft", "processes_in", "servers_in", "signal_
 
 
 def processes_in(folder):
-    """The holders and servers of the directories in a test's folder. Each has its directory as the working directory."""
+    """The holders and servers of the directories in a test's folder, found by their working directories."""
     found = []
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
