@@ -45,13 +45,17 @@ class Run:
         with graft.open(directory) as opened:
             if chance.random() < 0.5:
                 self.end_server(chance, directory)
-            for _ in range(50):
+
+            def write():
+                assert opened._holder.poll() is None, f"seed {SEED}: the holder has ended"
                 try:
-                    ask(opened, WRITE, directory=directory.name, id=key)
-                except LOST_SERVER:
-                    continue
-                return True
-        raise AssertionError(f"seed {SEED}: {opened.uri} has stopped working")
+                    return ask(opened, WRITE + " RETURN 1", directory=directory.name, id=key)
+                except LOST_SERVER:  # also while it stops
+                    return None
+                except neo4j.exceptions.Neo4jError as error:  # which wait_for would tolerate
+                    raise AssertionError(f"seed {SEED}") from error
+
+            return wait_for(write, f"seed {SEED}: {opened.uri} goes on working")
 
     def write_in_shell(self, chance, directory, key):
         command = [SHELL, "--open", directory, "-P", f"directory => '{directory.name}'", "-P", f"id => '{key}'", WRITE]
