@@ -50,7 +50,7 @@ class Run:
                 assert opened._holder.poll() is None, f"seed {SEED}: the holder has ended"
                 try:
                     return ask(opened, WRITE + " RETURN 1", directory=directory.name, id=key)
-                except LOST_SERVER:  # also while it stops
+                except LOST_SERVER:
                     return None
                 except neo4j.exceptions.Neo4jError as error:  # which wait_for would tolerate
                     raise AssertionError(f"seed {SEED}") from error

@@ -40,13 +40,13 @@ Status check_openable_file(env::FileSystem& files) {
   return {};
 }
 
-// A server that has just been killed may keep this lock a moment longer than its sockets.
-Status check_not_in_use(env::FileSystem& files) {
+// A server that has just been killed may keep its locks a moment longer than its sockets.
+Status check_not_locked(env::FileSystem& files, const std::string& path) {
   constexpr int kAttempts = 100;
-  GRAFT_TRY_ASSIGN(const bool has_lock, files.exists("./lock"));
+  GRAFT_TRY_ASSIGN(const bool has_lock, files.exists(path));
   if (!has_lock) return {};
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    const Result<std::shared_ptr<void>> lock = files.lock("./lock");
+    const Result<std::shared_ptr<void>> lock = files.lock(path);
     if (lock.ok()) return {};
     if (lock.error().code != ErrorCode::kUnavailable) return lock.error();
     env::pause_for(std::chrono::milliseconds(20));
@@ -96,7 +96,8 @@ Result<raft::MemberId> claim_working_directory(env::FileSystem& files, bool was_
         "URI. To give up the logins, stop the server, and run `lgraph_server --temporary --directory DIRECTORY` once");
   }
   GRAFT_TRY(is_openable ? check_openable_file(files) : check_unserved_directory(files));
-  GRAFT_TRY(check_not_in_use(files));
+  GRAFT_TRY(check_not_locked(files, "./lock"));
+  GRAFT_TRY(check_not_locked(files, "./lgraph_server.pid"));
   // The holder may just have created the directory. Its parent need not be readable, so an error is no obstacle.
   if (!identity) static_cast<void>(files.sync_directory(".."));
   // Before the server writes its identity, so that a crash in between leaves the directory openable.
