@@ -30,7 +30,9 @@ DriverTraits driver_traits(const HelloRequest& hello) {
     for (const KnownDriver& known : kKnownDrivers) {
       if (!agent->starts_with(known.product)) continue;
       DriverTraits traits = known.traits;
-      traits.reads_graph_of_result = hello.user_agent.starts_with("graft-browser/");
+      const bool is_browser = hello.user_agent.starts_with("graft-browser/");
+      traits.reads_graph_of_result = is_browser;
+      traits.reads_zones_with_offsets = is_browser;
       return traits;
     }
   }

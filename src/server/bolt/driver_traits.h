@@ -23,7 +23,8 @@ struct DriverTraits {
   bool routes_home_as_login = false;
   // Each request is a new session, so connections to the leader are pooled (cluster/leader_pool.h).
   bool session_per_request = false;
-  bool reads_whole_entities = false;  // see ValueFormat
+  bool reads_whole_entities = false;      // see ValueFormat
+  bool reads_zones_with_offsets = false;  // see ValueFormat
   // A summary's `db` has the moment of a past state, and is null if a read has used several graphs.
   bool reads_graph_of_result = false;
   bool is_tugraph_client = false;  // see StatementSetting

@@ -223,6 +223,13 @@ class Encoder {
   }
 
   void date_time(const graph::DateTime& t) {
+    if (format_.zones_with_offsets && !t.zone.empty()) {
+      graph::DateTime with_offset = t;
+      with_offset.zone = {};
+      out_.structure_header(2, 'z');
+      date_time(with_offset);
+      return out_.string(t.zone);
+    }
     const int64_t seconds = format_.utc_date_times ? t.seconds : t.seconds + t.offset_seconds;
     // A driver fails on a name that its language does not know.
     const bool zoned =

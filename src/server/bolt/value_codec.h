@@ -25,6 +25,9 @@ struct ValueFormat {
   bool vectors = true;         // Bolt 6.0; older clients get a list of numbers
   bool uuids = true;           // Bolt 6.1; older clients get a string
   bool java_zones = true;      // zone ids that only Java has, such as GMT+08:00; otherwise the offset is sent
+  // For Graft Browser: a date-time with a zone id is a structure 'z' of the date-time with its offset, and the id.
+  // Bolt's own structure has no offset, so a client would compute one from its own zone rules, which may differ.
+  bool zones_with_offsets = false;
   // For the transactional HTTP API: a relationship has its two nodes as further fields, and a deleted node has `true`.
   bool whole_entities = false;
 };

@@ -50,6 +50,7 @@ void Session::handle_hello(HelloRequest& request) {
   if (!channel_.version().has_element_ids()) format_.utc_date_times = request.utc_patch;
   if (request.vector_patch) format_.vectors = true;
   format_.java_zones = driver_.reads_java_zones;
+  format_.zones_with_offsets = driver_.reads_zones_with_offsets;
   format_.whole_entities = driver_.reads_whole_entities && format_.element_ids;
   if (request.auth) return login_.log_on(*request.auth);
   state_ = State::kAuthentication;

@@ -43,8 +43,8 @@ graph::ReceiptId receipt_id(std::string_view identity, std::string_view key) {
 
 uint8_t format_bits(const ValueFormat& format) {
   uint8_t bits = 0;
-  for (const bool has : {format.whole_entities, format.element_ids, format.utc_date_times, format.vectors, format.uuids,
-                         format.java_zones})
+  for (const bool has : {format.zones_with_offsets, format.whole_entities, format.element_ids, format.utc_date_times,
+                         format.vectors, format.uuids, format.java_zones})
     bits = static_cast<uint8_t>(bits << 1 | (has ? 1 : 0));
   return bits;
 }
