@@ -64,6 +64,10 @@ void StatementMeter::failed(ErrorCode error, const RunningTransaction* transacti
   end(std::exchange(current_, nullptr), error, *transaction);
 }
 
+void StatementMeter::discard() {
+  if (std::exchange(working_, false)) current_ = nullptr;
+}
+
 void StatementMeter::committed(std::optional<ErrorCode> error, const RunningTransaction& transaction,
                                env::Duration asked) {
   if (current_ != nullptr && result_) end(std::exchange(current_, nullptr), std::nullopt, transaction);

@@ -24,6 +24,7 @@ class StatementMeter {
   void failed(ErrorCode error, const RunningTransaction* transaction, env::Duration asked);
   // Takes the place of the four calls above for a statement that has no client.
   void ended(const Status& status, uint64_t rows, const RunningTransaction& transaction);
+  void discard();  // takes the place of failed() for a statement that is not to be counted
   // A commit's failure counts for the last statement that wrote.
   void committed(std::optional<ErrorCode> error, const RunningTransaction& transaction, env::Duration asked);
   void close_all(const RunningTransaction* transaction);  // reports the statements whose results are still open

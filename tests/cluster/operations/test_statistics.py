@@ -62,6 +62,15 @@ def test_statements_count_together_without_their_values(session):
     assert "planted" not in shown and "77123" not in shown and "2031" not in shown
 
 
+def test_a_statement_that_is_sent_again_in_autocommit_mode_counts_once(session):
+    batched = "UNWIND [1, 2] AS i CALL (i) { CREATE (:Batch) } IN TRANSACTIONS"
+    with pytest.raises(neo4j.exceptions.Neo4jError), session.begin_transaction() as tx:
+        tx.run(batched).consume()
+    session.run(batched).consume()
+    [row] = [row for query, row in by_query(session).items() if "IN TRANSACTIONS" in query]
+    assert (row["calls"], row["errors"]) == (1, 0)
+
+
 def test_errors_open_results_and_memory_are_counted(session):
     with pytest.raises(neo4j.exceptions.ClientError):
         session.run("MATCH (u:User) RETURN 1 / (u.id - 500)").consume()
