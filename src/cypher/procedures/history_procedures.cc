@@ -50,6 +50,7 @@ class CommitRows final : public ProcedureRows {
     row->push_back(tx_or_null(author.batch.statement_id(commit.tx)));
     row->push_back(tx_or_null(author.undone_tx()));
     row->push_back(Value::boolean(std::ranges::any_of(author.undos, &graph::UndoNote::skips_triggers)));
+    row->push_back(Value::boolean(!author.undos.empty() && author.undos.front().is_split));
     return true;
   }
 
@@ -88,11 +89,13 @@ void add_history_procedures(ProcedureRegistry& registry) {
   commit.push_back({"statementId", "INTEGER?"});
   commit.push_back({"undoneTxId", "INTEGER?"});
   commit.push_back({"triggersSkipped", "BOOLEAN"});
+  commit.push_back({"undoneInPart", "BOOLEAN"});
   registry.add_reading(
       "db.history", {{"before", "INTEGER?", Value()}}, std::move(commit),
       "The commits that can be undone, newest first; with `before`, only those with lower txIds. The batches of a "
       "statement have the txId of the first batch as their statementId. undoneTxId is the commit that an undo has "
-      "reversed, or the first of several. triggersSkipped says that the undo has fired no `after` trigger.",
+      "reversed, or the first of several. triggersSkipped says that the undo has fired no `after` trigger. "
+      "undoneInPart says that it has not reversed all changes of undoneTxId.",
       [](const ProcedureCall& call) { return std::make_unique<CommitRows>(call); });
   registry.add_reading("db.history.window", {},
                        {{"earliestTxId", "INTEGER"},

@@ -279,7 +279,10 @@ class SelectionUndoRun {
       error.message += fmt::format(" Commits split by this call: {}.",
                                    abbreviated(graph::to_text(Value::list(report_.split)), 2000));
     }
-    error.message += " To continue, make the same call again.";
+    error.message += error.code == ErrorCode::kConstraintViolation
+                         ? " To continue, remove the cause and make the same call again. To leave such commits whole "
+                           "instead, call db.undo.commits with {onConflict: 'skip'}."
+                         : " To continue, make the same call again.";
     if (has_committed()) error.effect = ErrorEffect::kPartial;
     return error;
   }
