@@ -3,11 +3,19 @@ const { MiniSearch, manualSections } = globalThis;
 const mostResults = 30;
 const excerptLength = 220;
 
-const search = (query) => {
+// The words of a question that say nothing about its subject. WHERE and IS do, because they are words of Cypher.
+const fillers = new Set(
+  'a an are can do does how i it me my of should the there to what which why'.split(' '),
+);
+const shortestPrefix = 3; // letters. A shorter word begins too many others.
+
+const search = (question) => {
+  const words = question.split(/\s+/).filter((word) => word && !fillers.has(word.toLowerCase()));
+  const query = words.join(' ') || question;
   const index = new MiniSearch({ fields: ['title', 'page', 'text'], tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u) });
   index.addAll(manualSections.map((section, id) => ({ ...section, id })));
   const options = {
-    prefix: true,
+    prefix: (term) => term.length >= shortestPrefix,
     boost: { title: 3 },
     // Pages for contributors, generated lists and rare cases come after the pages that explain a subject to users.
     boostDocument: (id) => (/^(project|internals|reference\/(procedures|details))\//.test(manualSections[id].url) ? 0.3 : 1),

@@ -15,6 +15,7 @@ SAMPLE = {
     "start/guide.md": "# Guide\n\nSee the [news](../../CHANGELOG.md#graft-10s-news) and [rules](../../rules.yml).\n",
     "library/README.md": "# Library\n",
     "library/calls.md": "# Calls\n\nA quorum.\n",
+    "library/small.md": "# How do I do it\n\nWhy I do an install.\n",
     "../CHANGELOG.md": "# Changelog\n\n## Graft 1.0's news\n",
     "../rules.yml": "groups: []\n",
 }
@@ -85,6 +86,7 @@ def test_a_small_manual(tmp_path: Path) -> None:
     check_site(write_manual(tmp_path / "source", SAMPLE), tmp_path / "site")
     address, excerpt = best_match(tmp_path / "site", "quorum")
     assert address == "library/calls.html#calls" and excerpt == "A <mark>quorum</mark>."
+    assert best_match(tmp_path / "site", "why do I need a quorum")[0] == address
 
 
 def test_dead_links_and_unlisted_pages_fail_the_build(tmp_path: Path) -> None:
@@ -100,6 +102,7 @@ def test_the_whole_manual(tmp_path: Path) -> None:
     check_site(ROOT, tmp_path)
     for query, section in {
         "create index": "cypher/indexes.html#create-an-index",
+        "how do I create an index": "cypher/indexes.html#create-an-index",
         "disk full": "operate/memory-and-disks.html#a-full-disk",
         "forgot password": "secure/users.html#reset-a-lost-password",
         "pagination": "cypher/reading.html#paging-pagination",
