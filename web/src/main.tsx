@@ -23,6 +23,7 @@ import { LoginPage } from './app/login';
 import { session } from './app/session';
 import './app/theme';
 import { openSocketsUnderOwnPath } from './bolt/discovery';
+import { ignoreStrayPresses } from './ui/act';
 import { Overlays } from './ui/overlay';
 
 const skip = (event: Event) => {
@@ -46,4 +47,5 @@ const App = () => (
 void Promise.allSettled([import('./graph/renderer'), import('./import/dialog')]);
 
 openSocketsUnderOwnPath();
+ignoreStrayPresses();
 render(<App />, document.getElementById('app')!);

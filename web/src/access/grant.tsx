@@ -1,17 +1,46 @@
 // The dialog that grants or denies a privilege to a role.
 import { useState } from 'preact/hooks';
+import { connections } from '../app/session';
 import { system } from '../bolt/connections';
 import { presentOf } from '../database/name';
 import { database } from '../database/state';
+import { useLoaded } from '../ui/load';
 import { openDialog } from '../ui/overlay';
+import { list } from '../ui/text';
 import { Change, DatabaseField, Field } from './fields';
-import { bundles, grantStatements, offers, type Grant } from './privileges';
+import { bundles, grantStatements, namesIn, offers, type Grant } from './privileges';
 
 const groups = { GRAPH: 'Data', DATABASE: 'Database', DBMS: 'Cluster' };
 const verbs = [
   { verb: 'GRANT', text: 'Grant', note: 'Allows it, unless a role of the user denies it.' },
   { verb: 'DENY', text: 'Deny', note: 'Forbids it, whatever other roles grant.' },
 ] as const;
+
+const listings = {
+  label: 'CALL db.labels() YIELD label AS name',
+  type: 'CALL db.relationshipTypes() YIELD relationshipType AS name',
+  property: 'CALL db.propertyKeys() YIELD propertyKey AS name',
+};
+
+// The server accepts any name in a privilege, so a misspelt denial would hide nothing.
+const UnknownNames = ({ kind, typed, where }: { kind: keyof typeof listings; typed: string; where: string }) => {
+  const { value: known } = useLoaded(
+    async () => (where && where !== '*' ? connections().ask(where, `${listings[kind]} RETURN name`) : undefined),
+    [kind, where],
+  );
+  const unknown = namesIn(typed).filter((name) => name !== '*' && known?.every((row) => row.name !== name));
+  if (!unknown.length) return null;
+  return (
+    <p class="warn" role="status">
+      Nothing in “{where}” has the {kind}{' '}
+      {list(
+        unknown.map((name) => `“${name}”`),
+        'or',
+      )}{' '}
+      yet. Check the spelling.
+    </p>
+  );
+};
 
 const Form = ({ role }: { role: string }) => {
   const [chosen, setGrant] = useState<Grant>({
@@ -104,6 +133,16 @@ const Form = ({ role }: { role: string }) => {
           />
         )}
       </div>
+      {offer?.name.includes('{}') && (
+        <UnknownNames kind="property" typed={grant.properties} where={grant.database.trim()} />
+      )}
+      {offer?.elements && grant.elements !== 'ELEMENTS' && (
+        <UnknownNames
+          kind={grant.elements === 'NODES' ? 'label' : 'type'}
+          typed={grant.names}
+          where={grant.database.trim()}
+        />
+      )}
       {granting && offer?.on === 'GRAPH' && <p class="note">To use it, a user also needs ACCESS to the database.</p>}
     </Change>
   );

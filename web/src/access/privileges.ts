@@ -1,5 +1,5 @@
 // Builds the GRANT and DENY statements that the page offers, and parses the privileges that the server lists.
-import { backticked } from '../cypher/tokens';
+import { backticked, nameFrom } from '../cypher/tokens';
 
 export interface Offer {
   name: string; // as in a statement; {} stands for properties
@@ -58,11 +58,11 @@ export interface Grant {
   properties: string; // comma-separated property keys; empty means all
 }
 
+// The names in a field, which are separated by commas.
+export const namesIn = (text: string): string[] => text.split(',').map(nameFrom).filter(Boolean);
+
 const listed = (text: string) =>
-  text
-    .split(',')
-    .map((name) => name.trim())
-    .filter(Boolean)
+  namesIn(text)
     .map((name) => (name === '*' ? name : backticked(name)))
     .join(', ') || '*';
 

@@ -1,6 +1,6 @@
 // The list of roles, with the users and privileges of the selected role.
-import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
+import { userSignal } from '../app/session';
 import { backticked } from '../cypher/tokens';
 import { Points } from '../ui/action';
 import { Button, IconButton } from '../ui/controls';
@@ -12,7 +12,7 @@ import { PrivilegeList } from './privilege-list';
 import { everyone, ofRole, type User } from './source';
 
 const mostNamed = 5; // the maximum number of a role's users that are listed by name
-const chosen = signal('');
+const chosen = userSignal('');
 
 const NewRole = ({ model }: { model?: string }) => {
   const [typed, setTyped] = useState('');

@@ -1,35 +1,38 @@
 // Returns to the sign-in when the server no longer accepts the user's token or password. The editor's text is kept.
-import { computed, effect, signal } from '@preact/signals';
-import { isSecret } from '../cypher/tokens';
-import { phase, text } from '../query/run';
-import { dialogOpen } from '../ui/overlay';
-import { route } from './routes';
-import { session, signOut } from './session';
+import { effect, signal } from '@preact/signals';
+import { isSecret } from '../cypher/secrets';
+import { text } from '../query/draft';
+import { phase } from '../query/run';
+import { closeOverlays, dialogOpen } from '../ui/overlay';
+import { forgetLink } from './routes';
+import { onSignOut, session, signOut, userSignal } from './session';
 import { putAside, takeBack } from './storage';
 
-export const signInEnded = signal(''); // the reason
-// The user whose ended sign-in has caused this page load.
-export const endedBefore = takeBack<{ user: string; reason: string }>('ended');
-
-text.value = takeBack<string>('text') ?? text.peek();
-const keepText = () => putAside('text', isSecret(text.peek()) ? '' : text.peek());
+export const signInEnded = userSignal(''); // the reason
+// The sign-in that has ended, until somebody signs in again.
+export const endedBefore = signal(takeBack<{ user: string; reason: string; text: string }>('ended'));
 
 // The redirect to the identity provider and back reloads the page.
 addEventListener('pagehide', () => {
-  if (!session.peek() || signInEnded.peek()) keepText();
+  const ended = endedBefore.peek();
+  if (ended) putAside('ended', { ...ended, text: isSecret(ended.text) ? '' : ended.text });
 });
 
 // The text is not for another user.
-const userName = computed(() => session.value?.user);
 effect(() => {
-  const user = userName.value;
-  if (user && endedBefore && user !== endedBefore.user) text.value = '';
+  const ended = endedBefore.peek();
+  if (!session.value || !ended) return;
+  if (session.value.user === ended.user) text.value = ended.text;
+  endedBefore.value = null;
 });
+
+onSignOut(closeOverlays);
+onSignOut(forgetLink);
 
 // A running statement may finish, and an open dialog may tell how far its import came.
 effect(() => {
   if (!signInEnded.value || !session.value || phase.value.name === 'running' || dialogOpen()) return;
-  putAside('ended', { user: session.value.user, reason: signInEnded.value });
-  history.replaceState(null, '', `#/${route.peek().page}`); // a link's statement would replace the text
+  const ended = { user: session.value.user, reason: signInEnded.value, text: text.peek() };
   signOut();
+  endedBefore.value = ended;
 });

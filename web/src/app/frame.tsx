@@ -142,7 +142,7 @@ export const Frame = () => {
   return (
     <div class="frame">
       <Top />
-      <Banner />
+      <Banner lost={lost.value} />
       <Body />
       <Strip />
       <DropZone />

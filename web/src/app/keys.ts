@@ -3,7 +3,8 @@ import { openChooser } from '../database/chooser';
 import { openFinder } from '../graph/finder';
 import { focusEditor } from '../query/editor';
 import { chooseView } from '../query/page';
-import { phase, runEditor, stop, type View } from '../query/run';
+import type { View } from '../query/result';
+import { phase, runEditor, stop } from '../query/run';
 import { dialogOpen } from '../ui/overlay';
 import { openPalette } from './palette';
 import { go, route, type Page } from './routes';
@@ -27,6 +28,9 @@ const typingIn = (event: KeyboardEvent) => {
   const target = event.composedPath()[0] as HTMLElement; // through the editor's shadow root
   return target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName);
 };
+
+// A form has its own meaning for Enter.
+const inForm = ({ target }: KeyboardEvent) => target instanceof Element && !!target.closest('form');
 
 const single = (key: string) => {
   if (performance.now() - leading < chord && pagesByKey[key]) {
@@ -52,10 +56,10 @@ addEventListener('keydown', (event) => {
     event.preventDefault();
     openPalette();
   } else if (dialogOpen()) return;
-  else if (modified && event.key === 'Enter' && route.value.page === 'query') {
+  else if (modified && event.key === 'Enter' && route.value.page === 'query' && !inForm(event)) {
     event.preventDefault();
     void runEditor();
-  } else if (event.key === 'Escape' && phase.value.name === 'running') void stop();
+  } else if (event.key === 'Escape' && phase.value.name === 'running') stop();
   else if (!modified && !event.altKey && singleKeys.value && !typingIn(event) && single(event.key.toLowerCase()))
     event.preventDefault();
 });

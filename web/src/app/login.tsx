@@ -1,12 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { discover, type Provider } from '../bolt/discovery';
-import { readFailure } from '../bolt/errors';
+import { isLostConnection, readFailure } from '../bolt/errors';
 import { Mark } from '../cluster/sign';
+import { act } from '../ui/act';
 import { Button } from '../ui/controls';
 import { endedBefore, signInEnded } from './expiry';
 import { backFromProvider, goToProvider } from './oidc';
 import { NewPassword } from './password';
-import { authDisabled, signIn } from './session';
+import { authDisabled } from './session';
+import { signIn } from './sign-in';
 
 // The raft floats on the log: every row is a copy of the same entries, each a little behind the one above.
 const Sea = () => (
@@ -70,7 +72,8 @@ export const LoginPage = () => {
   useEffect(() => document.querySelector<HTMLInputElement>('[name=next]')?.focus(), [expired]);
   const [shown, setShown] = useState(false);
   const [providers, setProviders] = useState<Provider[]>([]);
-  const [notice, setNotice] = useState(endedBefore?.reason ?? '');
+  const [notice, setNotice] = useState(endedBefore.value?.reason ?? '');
+  const [isTyped, setTyped] = useState(false); // the address
   useEffect(() => {
     void discover().then(async (found) => {
       authDisabled.value = found.authDisabled;
@@ -85,23 +88,35 @@ export const LoginPage = () => {
       setShown(true);
     });
   }, []);
-  const submit = async (event: SubmitEvent) => {
+  // The member that was found for the form may have died since. An address that the user has typed is the only one tried.
+  const enter = async (user: string, password: string, next?: string) => {
+    try {
+      await signIn({ address, user, password }, next);
+    } catch (error) {
+      const other = !isTyped && isLostConnection(error) && (await discover()).address;
+      if (!other || other === address) throw error;
+      setAddress(other);
+      await signIn({ address: other, user, password }, next);
+    }
+  };
+  const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const field = (name: string) => String(new FormData(form).get(name) ?? '');
-    setBusy(true);
-    setProblem('');
-    try {
-      await signIn(
-        { address: field('address') || address, user: field('user'), password: field('password') },
-        expired ? field('next') : undefined,
-      );
-    } catch (error) {
-      setBusy(false);
-      if (/CredentialsExpired/.test(readFailure(error).code)) return setExpired(true);
-      setProblem(reasonOf(error, field('address') || address));
-      (form.elements.namedItem('password') as HTMLInputElement).select();
-    }
+    void act('sign in', async (release) => {
+      setBusy(true);
+      setProblem('');
+      try {
+        await enter(field('user'), field('password'), expired ? field('next') : undefined);
+      } catch (error) {
+        setBusy(false);
+        if (/CredentialsExpired/.test(readFailure(error).code)) return setExpired(true);
+        setProblem(reasonOf(error, address));
+        (form.elements.namedItem('password') as HTMLInputElement).select();
+      } finally {
+        release(); // signing in again does no harm
+      }
+    });
   };
   const leaveFor = (provider: Provider) => {
     setNotice('');
@@ -130,7 +145,7 @@ export const LoginPage = () => {
             <input
               name="user"
               required
-              defaultValue={providers.length ? 'admin' : (endedBefore?.user ?? 'admin')}
+              defaultValue={providers.length ? 'admin' : (endedBefore.value?.user ?? 'admin')}
               autocomplete="username"
               onInput={() => setExpired(false)}
             />
@@ -161,7 +176,14 @@ export const LoginPage = () => {
             <summary>Another address</summary>
             <label class="field">
               Host and Bolt port
-              <input name="address" value={address} onInput={(e) => setAddress(e.currentTarget.value.trim())} />
+              <input
+                name="address"
+                value={address}
+                onInput={(e) => {
+                  setAddress(e.currentTarget.value.trim());
+                  setTyped(true);
+                }}
+              />
             </label>
           </details>
         </form>

@@ -9,7 +9,7 @@ import { openFinder } from '../graph/finder';
 import { chooseFile } from '../import/open';
 import { examples, runExample } from '../query/examples';
 import { saved } from '../query/history';
-import { run, text } from '../query/run';
+import { editAndRun } from '../query/run';
 import { Keys } from '../ui/controls';
 import { closeDialog, dialogOpen, openDialog } from '../ui/overlay';
 import { Picker } from '../ui/picker';
@@ -58,8 +58,7 @@ const commands = (): Command[] => [
     text: query.title,
     run: () => {
       go('query');
-      text.value = query.text;
-      void run();
+      void editAndRun(query.text);
     },
   })),
   ...examples().map((example) => ({

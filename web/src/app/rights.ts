@@ -1,8 +1,7 @@
 // The user's privileges, as far as they decide which actions the page offers. The server checks each statement itself.
-import { signal } from '@preact/signals';
 import { system, type Connections } from '../bolt/connections';
 import { isPast } from '../database/name';
-import { authDisabled } from './session';
+import { authDisabled, userSignal } from './session';
 
 // The privileges, as SHOW PRIVILEGES names them, of which an activity needs at least one.
 const needs = {
@@ -12,6 +11,8 @@ const needs = {
   edit: /^(write|merge|set_property|graph_actions)$/,
   index: /^((create_)?(index|constraint)|database_actions)$/,
   dropIndex: /^((drop_)?(index|constraint)|database_actions)$/,
+  showIndex: /^((show_)?index|database_actions)$/,
+  terminate: /^(terminate_transaction|transaction_management)$/,
   past: /^(read_history|database_actions)$/,
   copy: /^(create_database|database_management|dbms_actions)$/,
 };
@@ -22,28 +23,32 @@ interface Privilege {
   action: string;
   graph: string; // a name, * or HOME
   role: string;
+  segment?: string; // for transactions, whose they are: USER(*) or USER(name)
 }
 
 // Null if the server has not told, or checks no privileges.
-const rights = signal<{ privileges: Privilege[]; home: string } | null>(null);
+const rights = userSignal<{ privileges: Privilege[]; home: string } | null>(null);
 
 export const readRights = async (connections: Connections): Promise<void> => {
   if (authDisabled.peek()) return;
-  const privileges = await connections.ask(system, 'SHOW USER PRIVILEGES YIELD access, action, graph, role');
+  const privileges = await connections.ask(system, 'SHOW USER PRIVILEGES YIELD access, action, graph, role, segment');
   const [home] = await connections.ask(system, 'SHOW HOME DATABASE YIELD name');
   rights.value = { privileges: privileges as unknown as Privilege[], home: String(home?.name) };
 };
 
-export const isGranted = (activity: Activity, database: string): boolean => {
+// `owner` is the user whose transaction the activity concerns.
+export const isGranted = (activity: Activity, database: string, owner?: string): boolean => {
   if (!rights.value) return true;
   const { privileges, home } = rights.value;
-  const applies = ({ action, graph }: Privilege) =>
+  const applies = ({ action, graph, segment }: Privilege) =>
     needs[activity].test(action) &&
+    (owner === undefined || segment === 'USER(*)' || segment === `USER(${owner})`) &&
     (graph === '*' || (graph === 'HOME' ? home : graph).toLowerCase() === database.toLowerCase());
   const found = privileges.filter(applies);
   // Other denials may concern only some labels or properties.
   const deniesAll = found.some(
-    ({ access, action }) => access === 'DENIED' && /^(write|read_history)$|_actions$/.test(action),
+    ({ access, action }) =>
+      access === 'DENIED' && /^(write|read_history|show_index)$|transaction|_actions$/.test(action),
   );
   // Administrators may read the past without a grant.
   const isImplied =

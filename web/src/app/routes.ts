@@ -1,4 +1,4 @@
-// Addresses are #/query, #/schema and so on; #/query?text=... opens a statement without running it.
+// Addresses are #/query, #/schema and so on; #/query?text=...&database=... opens a statement without running it.
 import { effect, signal } from '@preact/signals';
 
 export const pages = ['query', 'schema', 'history', 'performance', 'access', 'cluster'] as const;
@@ -7,7 +7,8 @@ export type Page = (typeof pages)[number];
 const parse = (hash: string) => {
   const [path, query = ''] = hash.replace(/^#\/?/, '').split('?');
   const page = pages.find((known) => known === path) ?? 'query';
-  return { page, text: new URLSearchParams(query).get('text') };
+  const link = new URLSearchParams(query);
+  return { page, text: link.get('text'), database: link.get('database') };
 };
 
 export const route = signal(parse(location.hash));
@@ -18,7 +19,14 @@ addEventListener('hashchange', () => {
 export const go = (page: Page) => {
   if (route.value.page !== page) location.hash = `/${page}`;
 };
-export const linkTo = (text: string) => `${location.href.split('#')[0]}#/query?${new URLSearchParams({ text })}`;
+export const linkTo = (text: string, database: string) =>
+  `${location.href.split('#')[0]}#/query?${new URLSearchParams({ text, database })}`;
+
+// Takes a link's statement out of the address.
+export const forgetLink = () => {
+  history.replaceState(null, '', `#/${route.peek().page}`);
+  route.value = parse(location.hash);
+};
 
 effect(() => {
   document.title = `${route.value.page[0].toUpperCase()}${route.value.page.slice(1)} · Graft`;

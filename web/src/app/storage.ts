@@ -8,19 +8,24 @@ export const load = <T>(key: string, otherwise: T): T => {
   }
 };
 
-export const store = (key: string, value: unknown) => {
+// Returns false if the storage is full or switched off. The page works without it.
+export const store = (key: string, value: unknown): boolean => {
   try {
     localStorage.setItem(`graft.${key}`, JSON.stringify(value));
+    return true;
   } catch {
-    // Full, or a private window: the page works without.
+    return false;
   }
 };
+
+// Calls `reload` whenever another tab has stored something. Tests of logic have no window.
+export const onStoredElsewhere = (reload: () => void) => globalThis.addEventListener?.('storage', reload);
 
 export const discard = (key: string) => {
   try {
     localStorage.removeItem(`graft.${key}`);
   } catch {
-    // As above.
+    // The storage is switched off.
   }
 };
 

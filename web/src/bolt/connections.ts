@@ -1,13 +1,10 @@
 // The connections of one signed-in user: a driver for each member that the page has to talk to. Passwords live here
 // only.
-import neo4j, {
-  type AuthTokenManager,
-  type Driver,
-  type Record as Row,
-  type ResultSummary,
-  type Session,
-} from 'neo4j-driver-lite';
+import neo4j, { type AuthTokenManager, type Record as Row, type ResultSummary, type Session } from 'neo4j-driver-lite';
+import { withoutMode } from '../cypher/script';
+import { decode } from './decode';
 import { isLostConnection, leaderIn, MovedError, UnansweredWrite } from './errors';
+import { Link, within } from './link';
 
 export interface TokenSource {
   current: () => Promise<string>;
@@ -19,7 +16,8 @@ export type Parameters = Record<string, unknown>;
 
 interface TransactionConfig {
   metadata?: Parameters;
-  timeout?: number; // ms
+  timeout?: number; // ms after which the server ends the statement
+  limit?: number; // ms after which the page stops waiting for it
 }
 
 export interface Receiver {
@@ -29,7 +27,7 @@ export interface Receiver {
 
 export interface Stream {
   done: Promise<ResultSummary>;
-  stop: () => Promise<void>; // ends the statement on the server too
+  stop: () => void; // ends the statement on the server too
 }
 
 export interface Statement {
@@ -42,6 +40,13 @@ export const system = 'system';
 
 // Keeps the page's own reads out of the statistics of statements.
 export const internal = { 'graft.internal': true };
+
+// How far `explain` moves the positions in a statement.
+export const explainPrefix = 'EXPLAIN ';
+
+export const passwordChange = 'CALL dbms.security.changePassword($current, $next)';
+
+const pollTime = 10_000; // ms
 
 const failWrite = (error: unknown): never => {
   throw isLostConnection(error) ? new UnansweredWrite() : error;
@@ -57,7 +62,7 @@ const bearerOf = (tokens: TokenSource): AuthTokenManager => ({
 });
 
 export class Connections {
-  private drivers = new Map<string, Driver>();
+  private links = new Map<string, Link>();
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
   private tokenUser = '';
@@ -101,35 +106,41 @@ export class Connections {
     return change;
   }
   private async replacePassword(current: string, next: string) {
-    await this.write(system, 'CALL dbms.security.changePassword($current, $next)', { current, next });
+    await this.write(system, passwordChange, { current, next });
     this.login = { address: this.home, user: this.user, password: next };
-    await this.close();
+    this.close();
     // A follower may not have applied it yet; it delays each refusal.
     const ping = () => this.ask(system, 'CALL db.ping()');
     await ping().catch(ping).catch(ping);
   }
 
-  private driver(address: string): Driver {
-    let driver = this.drivers.get(address);
-    if (!driver) {
+  private link(address: string): Link {
+    let link = this.links.get(address);
+    if (!link || link.isGivenUp) {
       const { login } = this;
       const auth = 'tokens' in login ? bearerOf(login.tokens) : neo4j.auth.basic(login.user, login.password);
-      driver = neo4j.driver(`bolt://${address}`, auth, {
+      const driver = neo4j.driver(`bolt://${address}`, auth, {
         userAgent: 'graft-browser/0.11.0',
         useBigInt: true,
         fetchSize: 10_000, // rows per request: a million rows take a hundred requests
         connectionTimeout: 2500,
         connectionAcquisitionTimeout: 10_000,
-        maxConnectionPoolSize: 8,
+        maxConnectionPoolSize: 32, // more than the page's requests, so that a link's probe finds a connection
         telemetryDisabled: true,
       });
-      this.drivers.set(address, driver);
+      link = new Link(driver);
+      this.links.set(address, link);
     }
-    return driver;
+    return link;
   }
 
-  private session(address: string, mode: Mode, database: string): Session {
-    return this.driver(address).session({ database, defaultAccessMode: mode, bookmarks: this.bookmarks });
+  // Fails all requests that wait for this member.
+  giveUp(address: string) {
+    this.links.get(address)?.giveUp();
+  }
+
+  private session({ driver }: Link, mode: Mode, database: string): Session {
+    return driver.session({ database, defaultAccessMode: mode, bookmarks: this.bookmarks });
   }
 
   // Runs a statement and streams its rows. The database '' is the user's home database.
@@ -142,21 +153,24 @@ export class Connections {
     to: Receiver,
     config?: TransactionConfig,
   ): Stream {
-    const session = this.session(address, mode, database);
+    const link = this.link(address);
+    const session = this.session(link, mode, database);
     let close: Promise<void> | undefined;
-    const stop = () => (close ??= session.close());
-    const done = new Promise<ResultSummary>((resolve, reject) => {
-      session.run(text, parameters, config).subscribe({
+    const stop = () => void (close ??= session.close().catch(() => {}));
+    const answered = new Promise<ResultSummary>((resolve, reject) => {
+      session.run(text, parameters, { metadata: config?.metadata, timeout: config?.timeout }).subscribe({
         onKeys: (keys) => to.keys?.(keys),
-        onNext: (row: Row) => to.row([...row.values()]),
+        onNext: (row: Row) => link.isGivenUp || to.row([...row.values()].map(decode)),
         onCompleted: resolve,
         onError: reject,
       });
-    })
+    });
+    const done = link
+      .wait(config?.limit ? within(config.limit, answered) : answered)
       .catch((error) => (mode === 'WRITE' ? failWrite(error) : Promise.reject(error)))
       .finally(() => {
         if (mode === 'WRITE') this.bookmarks = session.lastBookmarks();
-        void stop();
+        stop();
       });
     return { done, stop };
   }
@@ -183,6 +197,11 @@ export class Connections {
     return (await this.answer(database, text, parameters, address)).rows;
   }
 
+  // For a question that the page repeats. It has a time limit, so that a view never stands still without saying so.
+  async poll(database: string, text: string, parameters: Parameters = {}, limit = pollTime): Promise<Parameters[]> {
+    return (await this.answer(database, text, parameters, this.home, 'READ', { limit })).rows;
+  }
+
   private onLeader<T>(work: (address: string) => Promise<T>): Promise<T> {
     return work(this.home).catch((error) => {
       const leader = leaderIn(error);
@@ -205,34 +224,31 @@ export class Connections {
   // All of them take effect, or none.
   writeTogether(database: string, statements: Statement[]): Promise<void> {
     return this.onLeader(async (address) => {
-      const session = this.session(address, 'WRITE', database);
+      const link = this.link(address);
+      const session = this.session(link, 'WRITE', database);
       try {
-        const transaction = await session.beginTransaction();
-        for (const { text, parameters } of statements) await transaction.run(text, parameters);
-        await transaction.commit().catch(failWrite);
+        const transaction = await link.wait(session.beginTransaction());
+        for (const { text, parameters } of statements) await link.wait(transaction.run(text, parameters));
+        await link.wait(transaction.commit()).catch(failWrite);
         this.bookmarks = session.lastBookmarks();
       } finally {
-        await session.close();
+        session.close().catch(() => {});
       }
     });
   }
 
   // The plan and the kind of a statement; nothing is run. Positions, in errors too, are those of `text`.
   async explain(database: string, text: string, parameters: Parameters = {}): Promise<ResultSummary> {
-    const written = /^\s*(EXPLAIN|PROFILE)\s+/i.exec(text)?.[0] ?? '';
-    const by = 'EXPLAIN '.length - written.length;
+    const explained = explainPrefix + withoutMode(text);
     try {
-      return await this.stream(database, this.home, 'READ', `EXPLAIN ${text.slice(written.length)}`, parameters, {
-        row: () => {},
-      }).done;
+      return await this.stream(database, this.home, 'READ', explained, parameters, { row: () => {} }).done;
     } catch (error) {
-      throw new MovedError(error, by);
+      throw new MovedError(error, explainPrefix.length);
     }
   }
 
-  async close(): Promise<void> {
-    const drivers = [...this.drivers.values()];
-    this.drivers.clear();
-    await Promise.allSettled(drivers.map((driver) => driver.close()));
+  close() {
+    for (const link of this.links.values()) link.giveUp();
+    this.links.clear();
   }
 }

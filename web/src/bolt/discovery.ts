@@ -62,19 +62,26 @@ const firstThatAnswers = async ([first, ...others]: string[]): Promise<string> =
   return first;
 };
 
+let known: Discovery | undefined; // the document is read once, while the member that has served the page still lives
+let members: string[] = [];
+
+// The member that has served the page may be dead at the next sign-in, which then tries these addresses too.
+export const rememberMembers = (addresses: string[]) => void (members = addresses);
+
 const readDocument = (): Promise<Discovery> =>
-  fetch('./', { headers: { Accept: 'application/json' } })
+  fetch('./', { headers: { Accept: 'application/json' }, signal: AbortSignal.timeout(4 * patience) })
     .then((answer) => answer.json() as Promise<Discovery>)
     .catch(() => ({})); // a file server in front
 
 // address: "host:port"; brackets around an IPv6 host stay.
 export const discover = async (): Promise<{ address: string; authDisabled: boolean; providers: Provider[] }> => {
-  const document = await readDocument();
+  const document = (known ??= await readDocument());
   const host = location.hostname || 'localhost';
   const candidates = new Set([
     addressIn(document.bolt_direct ?? document.bolt_routing) ?? `${host}:${defaultPort}`,
     `${host}:${location.port || (location.protocol === 'https:' ? 443 : 80)}`, // a proxy that passes WebSockets to Bolt
     ...(document.bolt_members ?? []),
+    ...members,
   ]);
   return {
     address: await firstThatAnswers([...candidates]),

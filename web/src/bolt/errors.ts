@@ -40,10 +40,13 @@ export const readFailure = (error: unknown): Failure => {
   return { ...failure, offset: Math.max(0, failure.offset - error.by), column };
 };
 
-// An error that the driver has made, because no answer of a member came.
+// The page has stopped waiting for a member.
+export class NoAnswer extends Error {}
+
+// An error that the driver or the page has made, because no answer of a member came.
 export const isLostConnection = (error: unknown): boolean => {
   const { name, code = '' } = error as { name?: string; code?: string };
-  return name === 'Neo4jError' && !code.startsWith('Neo.');
+  return error instanceof NoAnswer || (name === 'Neo4jError' && !code.startsWith('Neo.'));
 };
 
 // The connection was lost after a write may have been sent.

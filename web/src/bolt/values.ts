@@ -147,6 +147,16 @@ export class Unstorable {
   constructor(readonly reason: string) {}
 }
 
+// The significant digits of a number's text.
+const digitsOf = (text: string) => text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+
+// Whether the float has all the digits that were typed for it. 0.1 has, but 9007199254740993.0 has not.
+const isAsTyped = (value: number, text: string): boolean => {
+  const typed = digitsOf(text);
+  const rounded = value.toPrecision(Math.min(100, typed.length || 1));
+  return typed === digitsOf(String(value)) || typed === digitsOf(rounded);
+};
+
 // Parses a value typed by the user: as JSON if valid, otherwise as text. 1 is an integer, 1.0 a float, and 01 a text.
 export const fromInput = (text: string): unknown => {
   try {
@@ -164,6 +174,8 @@ export const fromInput = (text: string): unknown => {
     const number = /^-?\d+$/.test(digits) ? BigInt(digits) : Number(digits);
     const fits = typeof number === 'bigint' ? BigInt.asIntN(64, number) === number : Number.isFinite(number);
     if (!fits) refusal = new Unstorable(`${digits} is too large for a number. Put it in double quotes to send a text.`);
+    else if (typeof number === 'number' && !isAsTyped(number, digits))
+      refusal = new Unstorable(`No float is ${digits}. Enter the nearest one, ${float(number)}, or use a text.`);
     return number;
   };
   const value: unknown = JSON.parse(marked, (_, item) => {
@@ -175,7 +187,7 @@ export const fromInput = (text: string): unknown => {
 
 export const typeOfInput = (value: unknown): string => {
   if (value === null) return 'null';
-  if (value instanceof Unstorable) return 'too large';
+  if (value instanceof Unstorable) return 'cannot be stored';
   if (Array.isArray(value)) return 'list';
   if (typeof value === 'object' && !isPlainObject(value)) return 'set by :param';
   return (

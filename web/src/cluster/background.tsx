@@ -52,7 +52,7 @@ const read = async (
   shown: (row: Parameters) => boolean = () => true,
 ): Promise<Work[]> => {
   try {
-    const rows = (await connections().ask(name, question)).filter(shown);
+    const rows = (await connections().poll(name, question)).filter(shown);
     rows.sort((a, b) => Number(!a.error) - Number(!b.error));
     const work = rows.slice(0, most).map((row) => ({ kind, name: row.name, state: stateOf(row), error: row.error }));
     return rows.length > most ? [...work, { kind, state: `${rows.length - most} more` }] : work;

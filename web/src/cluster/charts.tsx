@@ -37,7 +37,7 @@ const useSamples = (): { samples: Samples; failure: string } => {
     const at = Date.now();
     const seconds = BigInt(Math.ceil(Math.min(hour, at - last.current.at + 3 * step) / 1000));
     try {
-      const rows = await connections().ask(system, 'CALL db.bolt.listActivity($seconds)', { seconds });
+      const rows = await connections().poll(system, 'CALL db.bolt.listActivity($seconds)', { seconds });
       const silent = rows.filter((row) => row.error).map((row) => row.node_id);
       last.current = { at: last.current.silent.every((id) => silent.includes(id)) ? at : 0, silent };
       setSamples((known) => merged(known, rows, cluster.peek()?.at ?? at));
@@ -70,7 +70,7 @@ export const Charts = ({ state }: { state: ClusterState }) => {
         <span class="mark-key election">Election</span>
         <span class="mark-key">Problem</span>
       </div>
-      {failure && <p class="note">{failure}</p>}
+      {failure && <p class="note">The charts are out of date. {failure}</p>}
       <div class="charts">
         {charts.map(({ column, ...chart }, i) => (
           <Chart key={column} {...chart} members={members} columns={columns[i]} marks={marks} />

@@ -4,10 +4,10 @@ import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
 import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
-import { Cypher } from '../cypher/highlight';
+import { Action, Points, type Point } from '../ui/action';
 import { Button } from '../ui/controls';
-import { closeDialog, openDialog, toast } from '../ui/overlay';
-import { aboutMembers } from '../ui/text';
+import { closeDialog, openDialog } from '../ui/overlay';
+import { aboutMembers, plural } from '../ui/text';
 import { alive, factsOf } from './facts';
 import { Sign } from './sign';
 import { cluster } from './state';
@@ -16,9 +16,9 @@ import type { ClusterState, Member } from './source';
 interface Change {
   title: string;
   act: string; // the button: a verb with its object
-  call: string;
+  call: string; // empty while the input is incomplete
   after: ClusterState;
-  points: (string | { warn: string } | false)[];
+  points: Point[];
   danger?: boolean;
   done: string;
   children?: ComponentChildren;
@@ -39,23 +39,16 @@ const Side = ({ name, state }: { name: string; state: ClusterState }) => (
 );
 
 const Confirmation = ({ title, act, call, after, points, danger, done, children }: Change) => {
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const confirm = async () => {
-    setBusy(true);
-    setProblem('');
-    try {
-      await connections().write(system, call);
-      closeDialog();
-      toast(done);
-    } catch (error) {
-      setProblem(aboutMembers(readFailure(error).message));
-      setBusy(false);
-    }
+  const run = async () => {
+    await connections()
+      .write(system, call)
+      .catch((error) => {
+        throw new Error(aboutMembers(readFailure(error).message));
+      });
+    return done;
   };
   return (
-    <>
-      <h2>{title}</h2>
+    <Action title={title} act={act} danger={danger} statements={call ? [call] : []} run={run}>
       {children}
       <div class="before-after">
         <Side name="Now" state={cluster.value!} />
@@ -64,36 +57,8 @@ const Confirmation = ({ title, act, call, after, points, danger, done, children 
         </span>
         <Side name="Then" state={after} />
       </div>
-      <ul class="points">
-        {points.map(
-          (point) =>
-            point &&
-            (typeof point === 'string' ? (
-              <li key={point}>{point}</li>
-            ) : (
-              <li key={point.warn} class="warn">
-                {point.warn}
-              </li>
-            )),
-        )}
-      </ul>
-      <pre class="call">
-        <Cypher text={call} />
-      </pre>
-      {problem && (
-        <p class="form-error" role="alert">
-          {problem}
-        </p>
-      )}
-      <footer>
-        <Button data-autofocus onClick={closeDialog}>
-          Cancel
-        </Button>
-        <Button class={danger ? 'danger' : 'primary'} disabled={busy} onClick={confirm}>
-          {busy ? 'Working' : act}
-        </Button>
-      </footer>
-    </>
+      <Points>{points}</Points>
+    </Action>
   );
 };
 
@@ -211,20 +176,15 @@ const AddForm = ({ first }: { first: NewMember }) => {
       </span>
     </label>
   );
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    add(member);
-  };
   return (
-    <form onSubmit={submit}>
-      <h2>Add a member</h2>
+    <Confirmation {...addition(member)}>
       <p>
         Start the new machine with an empty directory and this cluster’s members in its lgraph.json. Before or after
         this step, as you like.
       </p>
       <div class="form">
         {field('Id', 'id', '[0-9]+')}
-        {field('Address', 'ip', "[^\\s']+")}
+        {field('Address', 'ip', "[^\\s'\\\\]+")}
         {field('Bolt port', 'bolt', '[0-9]+')}
         {field('Raft port', 'raft', '[0-9]+')}
       </div>
@@ -239,13 +199,7 @@ const AddForm = ({ first }: { first: NewMember }) => {
             : `${voters} voters can lose ${spare}.`,
         )}
       </fieldset>
-      <footer>
-        <Button onClick={closeDialog}>Cancel</Button>
-        <button type="submit" class="btn primary">
-          Continue
-        </button>
-      </footer>
-    </form>
+    </Confirmation>
   );
 };
 
@@ -259,7 +213,7 @@ export const addMember = () => {
   );
 };
 
-const add = ({ id, ip, bolt, raft, votes }: NewMember) => {
+const addition = ({ id, ip, bolt, raft, votes }: NewMember): Change => {
   const now = cluster.value!;
   const member: Member = {
     id: Number(id),
@@ -269,18 +223,18 @@ const add = ({ id, ip, bolt, raft, votes }: NewMember) => {
     voter: votes,
     health: 'filling',
   };
-  open({
-    title: `Add member ${id} as a ${votes ? 'voter' : 'learner'}?`,
+  return {
+    title: 'Add a member',
     act: `Add member ${id}`,
     after: { ...now, members: [...now.members, member] },
-    call: `CALL db.bolt.${votes ? 'addRaftNode' : 'addRaftLearnerNode'}(${id}, '${ip}', ${bolt}, ${raft})`,
+    call: ip && `CALL db.bolt.${votes ? 'addRaftNode' : 'addRaftLearnerNode'}(${id}, '${ip}', ${bolt}, ${raft})`,
     done: `Member ${id} joins`,
     points: [
       'It is filled while reads and writes go on.',
       votes && 'It gets its vote when it has caught up.',
       'Drivers learn of it with their next routing table, within seconds.',
     ],
-  });
+  };
 };
 
 const Step = ({ title, text, call }: { title: string; text: string; call?: string }) => (
@@ -316,7 +270,7 @@ export const help = (member: Member, admin: boolean) => {
           title="Is the machine gone for good?"
           text={
             spare < 0
-              ? 'Without a majority no member can be removed. Bring back at least one.'
+              ? `Without a majority no member can be removed. Bring back at least ${plural(-spare, 'voter')}.`
               : 'Remove it and add another one under a new id.'
           }
         />

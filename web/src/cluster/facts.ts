@@ -60,11 +60,17 @@ const withoutLeader = (state: ClusterState, facts: Facts): Verdict => {
       text: 'Reads go on. Writes wait for a moment and then continue.',
     };
   }
+  const needed = -facts.spare;
+  const ids = list(awayVoters.map(({ id }) => id));
+  const returned =
+    needed === 1
+      ? `${nodes(awayVoters, 'or')} is`
+      : `${needed < awayVoters.length ? `${word(needed)} of the ` : ''}members ${ids} are`;
   return {
     tone: 'bad',
     title: `Writes fail: ${word(awayVoters.length)} of ${word(facts.voters)} voters are away`,
     text:
-      `Reads go on from member ${state.here}. Writes work again as soon as ${nodes(awayVoters, 'or')} is back; ` +
+      `Reads go on from member ${state.here}. Writes work again as soon as ${returned} back; ` +
       'nothing that was acknowledged is lost.',
   };
 };

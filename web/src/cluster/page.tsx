@@ -70,7 +70,7 @@ export const ClusterPage = () => {
         </div>
         {away && !lost.value && (
           <Button class={verdict.tone === 'bad' ? 'primary' : ''} onClick={() => help(away, admin)}>
-            {verdict.tone === 'bad' ? 'How to bring one back' : `What to do about member ${away.id}`}
+            {verdict.tone === 'bad' ? 'How to bring a member back' : `What to do about member ${away.id}`}
           </Button>
         )}
         {!away && admin && state.leader !== null && (

@@ -1,10 +1,11 @@
 // Statements that run on all members, with a way to end them.
-import { signal } from '@preact/signals';
-import { connections, session } from '../app/session';
+import { isGranted } from '../app/rights';
+import { connections, session, userSignal } from '../app/session';
 import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
 import { oneLine } from '../cypher/tokens';
+import { act } from '../ui/act';
 import { Button } from '../ui/controls';
 import { toast } from '../ui/overlay';
 import { usePolling } from '../ui/polling';
@@ -19,8 +20,8 @@ interface Running {
   idle: boolean;
   blocker?: string; // the transaction that it waits for
 }
-const running = signal<Running[] | null>(null);
-const gaps = signal<string[]>([]); // omissions from the list, with reasons
+const running = userSignal<Running[] | null>(null);
+const gaps = userSignal<string[]>([]); // omissions from the list, with reasons
 const interval = 1500;
 
 const question = 'CALL db.bolt.listTransactions()';
@@ -28,7 +29,7 @@ const ownQuestion = /^CALL db\.bolt\.list\w+\([$\w, ]*\)$/; // of this page, her
 
 const refresh = async () => {
   try {
-    const rows = await connections().ask(system, question);
+    const rows = await connections().poll(system, question);
     gaps.value = rows
       .filter((row) => row.error)
       .map((row) => `Member ${row.node_id} is not included: ${aboutMembers(row.error)}.`);
@@ -46,7 +47,7 @@ const refresh = async () => {
       .sort((a, b) => b.ms - a.ms);
   } catch (error) {
     running.value = null;
-    gaps.value = [readFailure(error).message];
+    gaps.value = [`What runs is not known. ${readFailure(error).message}`];
   }
 };
 
@@ -63,6 +64,10 @@ const end = async (statement: Running) => {
   }
 };
 
+// A transaction's id begins with the name of its database.
+const mayEnd = ({ id, user }: Running) =>
+  user === session.value?.user || isGranted('terminate', id.replace(/-transaction-\d+$/, ''), user);
+
 const Item = ({ statement }: { statement: Running }) => (
   <li>
     <code title={statement.text}>{statement.text ? <Cypher text={statement.text} /> : 'An open transaction'}</code>
@@ -73,9 +78,15 @@ const Item = ({ statement }: { statement: Running }) => (
       {running.value?.some((other) => other.blocker === statement.id && other.node === statement.node) &&
         ` · ${statement.id} blocks others`}
     </small>
-    <Button class="quiet" aria-label={`End ${statement.id} of ${statement.user}`} onClick={() => end(statement)}>
-      End
-    </Button>
+    {mayEnd(statement) && (
+      <Button
+        class="quiet"
+        aria-label={`End ${statement.id} of ${statement.user}`}
+        onClick={() => act(`end ${statement.node} ${statement.id}`, () => end(statement))}
+      >
+        End
+      </Button>
+    )}
   </li>
 );
 

@@ -1,6 +1,7 @@
 // Where the cluster's state comes from: db.bolt.listRaftHealth() and listRaftEvents() of the member that this page
 // talks to. All times are the servers', in ms since 1970.
 import { system, type Connections, type Parameters } from '../bolt/connections';
+import { within } from '../bolt/link';
 import { aboutMembers } from '../ui/text';
 
 // failed: it answers, but serves no more.
@@ -122,9 +123,6 @@ export const readFormat = async (connections: Connections): Promise<number> => {
 export const addressOf = ({ ip, boltPort, advertised }: Member) =>
   advertised ?? `${ip.includes(':') ? `[${ip}]` : ip}:${boltPort}`;
 
-const within = <T>(ms: number, promise: Promise<T>): Promise<T> =>
-  Promise.race([promise, new Promise<T>((_, reject) => setTimeout(() => reject(new Error('No member answers')), ms))]);
-
 const ask = async (connections: Connections, address: string): Promise<ClusterState> => {
   const call = (procedure: string) => connections.ask(system, `CALL db.bolt.${procedure}()`, {}, address);
   const state = stateOf(await call('listRaftHealth'), await call('listRaftEvents'));
@@ -136,7 +134,7 @@ const ask = async (connections: Connections, address: string): Promise<ClusterSt
 };
 
 // Asks the home member. Another one becomes the home if it does not answer, or has been without a leader since the
-// last poll while that one has a leader. Rejects when no member answers.
+// last poll while that one has a leader. Leaving a silent member ends its statements. Rejects when no member answers.
 export const readCluster = async (connections: Connections, before: ClusterState | null): Promise<ClusterState> => {
   const home = within(patience.home, ask(connections, connections.home));
   const own = await home.catch(() => null);
@@ -150,6 +148,7 @@ export const readCluster = async (connections: Connections, before: ClusterState
     }),
   ).catch(() => null);
   if (!better) return home;
+  if (!own) connections.giveUp(connections.home);
   connections.moveTo(better.address);
   return better.state;
 };

@@ -1,16 +1,18 @@
 // Polls the cluster once a second while a user is signed in and the page is visible.
-import { effect, signal } from '@preact/signals';
+import { effect } from '@preact/signals';
 import { signInEnded } from '../app/expiry';
-import { session } from '../app/session';
+import { session, userSignal } from '../app/session';
+import { rememberMembers } from '../bolt/discovery';
 import { readFailure, type Failure } from '../bolt/errors';
+import { reconnections } from '../ui/load';
 import { toast } from '../ui/overlay';
 import { addressOf, readCluster, type ClusterState } from './source';
 
 const interval = 1000; // ms
 const mostLogins = 3; // that are tried when polls fail, to find out whether the sign-in has ended
 
-export const cluster = signal<ClusterState | null>(null);
-export const lost = signal(''); // why the cluster's state is not known at the moment
+export const cluster = userSignal<ClusterState | null>(null);
+export const lost = userSignal(''); // why the cluster's state is not known at the moment
 
 export const nameOfMember = (address: string): string => {
   const state = cluster.value;
@@ -21,8 +23,10 @@ export const nameOfMember = (address: string): string => {
 
 const take = (now: ClusterState) => {
   const before = cluster.value;
-  if (before && before.here !== now.here)
-    toast(`Graft Browser talks to member ${now.here} now, in place of member ${before.here}.`);
+  const hasMoved = before && before.here !== now.here;
+  if (hasMoved) toast(`Graft Browser talks to member ${now.here} now, in place of member ${before.here}.`);
+  if (hasMoved || lost.value) reconnections.value++;
+  rememberMembers(now.members.map(addressOf));
   cluster.value = now;
   lost.value = '';
 };
@@ -44,7 +48,10 @@ effect(() => {
     if (signInEnded.peek()) return;
     const isEarly = ++failures <= mostLogins;
     const isRefusal = /Unauthorized|CredentialsExpired/.test(failure.code);
-    if ((isEarly || isRefusal) && (await open.isRefused())) signInEnded.value = reasonOfEnd(failure);
+    if (/ServiceUnavailable/.test(failure.code) && failures > 1) lost.value = 'No member answers'; // the login may take long
+    const isRefused = (isEarly || isRefusal) && (await open.isRefused());
+    if (ended) return;
+    if (isRefused) signInEnded.value = reasonOfEnd(failure);
     else if (/ServiceUnavailable/.test(failure.code)) lost.value = 'No member answers';
     else if (!isEarly || !/\.Security\./.test(failure.code)) lost.value = failure.message;
   };

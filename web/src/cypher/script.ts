@@ -1,5 +1,5 @@
 // Splits the editor's text into statements and commands, as the shell does.
-import { tokenize } from './tokens';
+import { tokenize, type Token } from './tokens';
 
 export interface Part {
   text: string; // without the final semicolon
@@ -41,6 +41,25 @@ export const split = (script: string, range: Range = { from: 0, to: script.lengt
   }
   close();
   return parts;
+};
+
+// The word EXPLAIN or PROFILE, which may follow a version and options, as in CYPHER 5 runtime=slotted PROFILE.
+const modeIn = (statement: string): Token | undefined => {
+  const words = tokenize(statement).filter(({ kind, text }) => kind !== 'comment' && text.trim());
+  let at = 0;
+  if (words[0]?.text.toUpperCase() === 'CYPHER') {
+    at = words[1]?.kind === 'number' ? 2 : 1;
+    while (words[at + 1]?.text === '=') at += 3;
+  }
+  return /^(EXPLAIN|PROFILE)$/i.test(words[at]?.text ?? '') ? words[at] : undefined;
+};
+
+export const isExplained = (statement: string): boolean => modeIn(statement)?.text.toUpperCase() === 'EXPLAIN';
+
+// Replaces EXPLAIN or PROFILE with blanks, so that all positions stay as they are.
+export const withoutMode = (statement: string): string => {
+  const { from = 0, text = '' } = modeIn(statement) ?? {};
+  return statement.slice(0, from) + ' '.repeat(text.length) + statement.slice(from + text.length);
 };
 
 interface Position {

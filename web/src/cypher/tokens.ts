@@ -23,7 +23,7 @@ const sign = new RegExp(
   [
     String.raw`(?<comment>\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$))`,
     String.raw`(?<string>'(?:[^'\\]|\\[\s\S])*'?|"(?:[^"\\]|\\[\s\S])*"?)`,
-    String.raw`(?<parameter>\$(?:[\p{L}_][\p{L}\p{N}_]*|` + '`[^`]*`?))',
+    String.raw`(?<parameter>\$(?:[\p{L}\p{N}_]+|` + '`[^`]*`?))',
     String.raw`(?<number>\b\d[\d_]*(?:\.\d+)?(?:[eE][+-]?\d+)?\b)`,
     '(?<name>[\\p{L}_][\\p{L}\\p{N}_]*|`[^`]*`?)',
     String.raw`(?<other>\s+|[\s\S])`,
@@ -86,5 +86,8 @@ export const parametersOf = (text: string): string[] => [
 
 export const oneLine = (text: string) => text.replace(/\s+/g, ' ').trim();
 
-// Statements that may hold a password are not kept in lists or addresses.
-export const isSecret = (text: string) => /password|createUser/i.test(text);
+// A label, a type or a key as the user has typed it into a field, where it may be written as in Cypher: :`My label`.
+export const nameFrom = (typed: string): string => {
+  const name = typed.trim().replace(/^:\s*(?=\S)/, '');
+  return /^`.+`$/s.test(name) ? unquoted(name).replaceAll('``', '`') : name;
+};

@@ -5,6 +5,7 @@ import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
 import { isForbidden, readFailure, type Failure } from '../bolt/errors';
 import { backticked } from '../cypher/tokens';
+import { act } from '../ui/act';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { toast } from '../ui/overlay';
@@ -14,10 +15,10 @@ import { checkDatabase, chooseDatabase, database, trouble } from './state';
 
 export const tell = (error: unknown) => toast(readFailure(error).message);
 export const toPresent = () => chooseDatabase(connections(), presentOf(database.value)).catch(tell);
-const start = () =>
-  connections()
-    .write(system, `START DATABASE ${backticked(presentOf(database.value))}`)
-    .then(checkDatabase, tell);
+const start = () => {
+  const statement = `START DATABASE ${backticked(presentOf(database.value))}`;
+  return act(statement, () => connections().write(system, statement).then(checkDatabase, tell));
+};
 
 const isStopped = (failure: Failure) => failure.detail === 'DatabaseStopped';
 const isDropped = (failure: Failure) => /DatabaseNotFound/.test(failure.code);
@@ -68,7 +69,8 @@ const Content = () => {
   );
 };
 
-export const Banner = () => {
+// `lost` says why the cluster's state is not known, if it is not.
+export const Banner = ({ lost }: { lost: string }) => {
   const { page } = route.value;
   const shown = page !== 'access' && page !== 'cluster';
   // Another client may have stopped or dropped the database meanwhile.
@@ -80,6 +82,12 @@ export const Banner = () => {
   }, [page]);
   return (
     <section aria-label="State of the database" aria-live="polite">
+      {lost && page !== 'cluster' && (
+        <div class="banner bad">
+          <Icon name="alert" />
+          <p>Graft Browser has lost its member, and goes on asking. What you see may be out of date.</p>
+        </div>
+      )}
       {shown && <Content />}
     </section>
   );

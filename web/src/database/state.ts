@@ -1,6 +1,7 @@
 // The database that the page works in, and whether it can be used.
-import { batch, signal } from '@preact/signals';
+import { batch } from '@preact/signals';
 import { isGranted, readRights } from '../app/rights';
+import { onSignOut, userSignal } from '../app/session';
 import { load, store } from '../app/storage';
 import { system, type Connections } from '../bolt/connections';
 import { readFailure, type Failure } from '../bolt/errors';
@@ -8,12 +9,18 @@ import { forgetNames, refreshNames } from '../schema/names';
 import { toast } from '../ui/overlay';
 import { isPast, presentOf, snapshotOf } from './name';
 
-export const database = signal(system);
+export const database = userSignal(system);
 // Why the database is unusable: stopped, dropped, forbidden, or at a moment outside the history.
-export const trouble = signal<Failure | null>(null);
+export const trouble = userSignal<Failure | null>(null);
 
 let open: Connections | undefined;
 let choices = 0; // numbers the user's selections, so that a slow answer does not override a later selection
+
+onSignOut(() => {
+  open = undefined;
+  choices++;
+  forgetNames(system);
+});
 
 const isUnavailable = (failure: Failure) => /DatabaseUnavailable/.test(failure.code);
 const isAboutDatabase = (failure: Failure) => /Database|Forbidden|ArgumentError/.test(failure.code);

@@ -1,7 +1,7 @@
 // How far each relationship bends, so that it neither covers another one between the same nodes nor runs behind a node.
 // A relationship behind a node would read as two relationships of that node.
 import { boundsOf } from './frame';
-import type { Line, Places, Point } from './layout';
+import type { Line, Places, Point } from './geometry';
 import { curve, distanceTo } from './shapes';
 
 const step = 0.25;

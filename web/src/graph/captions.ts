@@ -1,6 +1,6 @@
 // Finds room for the captions of nodes on the screen, in pixels.
 import type { Disc, Size } from './frame';
-import type { Point } from './layout';
+import type { Point } from './geometry';
 
 const letter = { width: 6.6, height: 12 };
 const mostLetters = 26;

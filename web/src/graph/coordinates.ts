@@ -2,7 +2,7 @@
 import neo4j from 'neo4j-driver-lite';
 import type { Node } from '../bolt/values';
 import { boundsOf, zoomOf, type Size } from './frame';
-import type { Places, Point } from './layout';
+import type { Places, Point } from './geometry';
 
 export type Locate = (node: Node) => Point | undefined;
 

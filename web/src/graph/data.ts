@@ -1,5 +1,5 @@
 // The nodes and relationships of a result, found wherever a row has them: in lists, maps and paths too.
-import { isNode, isPath, isRelationship, type Node, type Relationship } from '../bolt/values';
+import { forEachEntity, isNode, isPath, isRelationship, type Node, type Relationship } from '../bolt/values';
 
 export const mostNodes = 10_000; // more cannot be told apart on a screen
 export const mostConnecting = 20_000;
@@ -12,7 +12,8 @@ export class GraphData {
   connecting?: Relationship[] | null; // all among the nodes. null: switched off; undefined: nobody has chosen
   expansions = new Map<string, unknown[]>(); // the neighbours and relationships that were added for a node
   layout = 'forces'; // or 'levels', or a title of coordinatesOf()
-  path?: Set<string>; // the nodes and relationships of a highlighted path
+  path?: Set<string>; // the nodes and relationships of a highlighted path, in its order
+  onPaths = new Set<string>(); // those of the paths that the statement has returned
   private unexpanded?: GraphData;
 
   add(value: unknown) {
@@ -27,7 +28,9 @@ export class GraphData {
 
   private addPath(path: { start: Node; segments: { relationship: Relationship; end: Node }[] }) {
     this.addNode(path.start);
+    this.onPaths.add(path.start.elementId);
     for (const step of path.segments) {
+      this.onPaths.add(step.relationship.elementId).add(step.end.elementId);
       this.relationships.set(step.relationship.elementId, step.relationship);
       this.addNode(step.end);
     }
@@ -55,6 +58,7 @@ export class GraphData {
     copy.left = this.left;
     copy.layout = this.layout;
     copy.path = this.path;
+    copy.onPaths = new Set(this.onPaths);
     copy.connecting = this.connecting;
     copy.hidden = new Map(this.hidden);
     copy.expansions = new Map(this.expansions);
@@ -88,15 +92,17 @@ export class GraphData {
     return copy;
   }
 
-  // A copy with a newer state of a node or a relationship.
-  replacing(entity: Node | Relationship): GraphData {
+  // A copy in which the nodes and relationships of the value replace their older states.
+  replacing(value: unknown): GraphData {
     const copy = this.copy();
-    const newer = <T>(old: T): T => ((old as Node).elementId === entity.elementId ? (entity as T) : old);
+    const fresh = new Map<string, unknown>();
+    forEachEntity(value, (entity) => fresh.set(entity.elementId, entity));
+    const newer = <T>(old: T): T => (fresh.get((old as Node).elementId) as T) ?? old;
     for (const all of [copy.nodes, copy.hidden, copy.relationships] as Map<string, unknown>[])
-      if (all.has(entity.elementId)) all.set(entity.elementId, entity);
+      for (const [id, entity] of fresh) if (all.has(id)) all.set(id, entity);
     for (const [id, values] of this.expansions) copy.expansions.set(id, values.map(newer));
     copy.connecting &&= copy.connecting.map(newer);
-    copy.unexpanded = this.unexpanded?.replacing(entity);
+    copy.unexpanded = this.unexpanded?.replacing(value);
     return copy;
   }
 

@@ -4,7 +4,8 @@ import type { Parameters } from '../bolt/connections';
 import { forEachEntity, type Node, type Path, type Relationship } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { kept } from '../query/kept';
-import { result, setGraph, type Result } from '../query/run';
+import type { Result } from '../query/result';
+import { result, setGraph } from '../query/run';
 import { mostConnecting, type GraphData } from './data';
 import { besideEntity, homeOf, ownId, type Homes } from './homes';
 
@@ -94,20 +95,31 @@ export const bundlesOf = async (homes: Homes, id: string): Promise<Bundle[]> => 
   return kinds.map((kind, i) => ({ ...kind, count: Number(counts[i]) })).filter(({ count }) => count > 0);
 };
 
-// Adds a node's neighbours, and returns their number. For a bundle, each call adds the next page of relationships.
-export const expand = async (id: string, bundle?: Bundle): Promise<number> => {
+export interface Expansion {
+  nodes: number;
+  relationships: number;
+  isComplete: boolean; // no further ones are left
+}
+
+// Adds the next page of a node's relationships that are not drawn yet, with their other ends.
+export const expand = async (id: string, bundle?: Bundle): Promise<Expansion | undefined> => {
   const shown = result.value;
-  if (!shown) return 0;
+  if (!shown) return;
   const step = bundle ? stepOf(bundle, 'r') : '-[r]-';
-  const isBeside = (r: Relationship) => r.startNodeElementId === id || r.endNodeElementId === id;
-  const known = shown.graph.drawn().flatMap((r) => (r.type === bundle?.type && isBeside(r) ? ownId(r.elementId) : []));
+  const endsOf = (r: Relationship) => [r.startNodeElementId, r.endNodeElementId];
+  const known = shown.graph.drawn().filter((r) => endsOf(r).includes(id) && (!bundle || r.type === bundle.type));
   const rows = await ask(
     shown.homes,
     id,
-    `MATCH (n)${step}(m) WHERE elementId(n) = $id AND NOT elementId(r) IN $known RETURN r, m LIMIT ${mostExpanded}`,
-    { known },
+    `MATCH (n)${step}(m) WHERE elementId(n) = $id AND NOT elementId(r) IN $known RETURN r, m LIMIT ${mostExpanded + 1}`,
+    { known: known.map((r) => ownId(r.elementId)) },
   );
-  return amend(shown, (graph) => graph.expanded(id, rows.flatMap(Object.values)));
+  const page = rows.slice(0, mostExpanded);
+  const values = page.flatMap(Object.values);
+  // The neighbours that are drawn belong to a whole expansion too, so that they stay when another node is collapsed.
+  const drawn = bundle ? [] : known.flatMap((r) => [r, ...endsOf(r).map((end) => shown.graph.nodes.get(end))]);
+  const nodes = await amend(shown, (graph) => graph.expanded(id, [...drawn, ...values]).replacing(values));
+  return { nodes, relationships: page.length, isComplete: rows.length === page.length };
 };
 
 // Adds and highlights a path with the fewest relationships. Returns false if no path exists.
@@ -123,7 +135,9 @@ export const showPath = async (shown: Result, from: Node, to: Node, directed: bo
   );
   if (!row) return false;
   const steps = (row.p as Path).segments.flatMap(({ relationship, end }) => [relationship.elementId, end.elementId]);
-  await amend(shown, (graph) => Object.assign(graph.including(row.p), { path: new Set([from.elementId, ...steps]) }));
+  await amend(shown, (graph) =>
+    Object.assign(graph.including(row.p).replacing(row.p), { path: new Set([from.elementId, ...steps]) }),
+  );
   return true;
 };
 

@@ -29,7 +29,7 @@ const show = async (node: Node) => {
     view.value === 'graph' &&
     phase.value.name === 'idle'
   )
-    await amend(shown, (graph) => graph.including(node));
+    await amend(shown, (graph) => graph.including(node).replacing(node));
   else await run(`MATCH (found) WHERE elementId(found) = '${node.elementId}' RETURN found`, { show: 'graph' });
 };
 

@@ -1,5 +1,5 @@
 // How a layout is fitted into the view: the part of the plane that is shown, and the size at which nodes stay apart.
-import type { Point } from './layout';
+import type { Point } from './geometry';
 
 export interface Size {
   width: number;

@@ -1,6 +1,6 @@
 // One web worker lays out all graphs. The worker starts with the page, because the member that serves its script may
 // die later.
-import type { Places } from './layout';
+import type { Places } from './geometry';
 import type { Look, Request } from './layout-worker';
 
 const worker = new Worker(new URL('./layout-worker.ts', import.meta.url), { type: 'module' });

@@ -1,4 +1,5 @@
-import { layout, type Box, type Line, type Places } from './layout';
+import type { Box, Line, Places } from './geometry';
+import { layout } from './layout';
 
 export interface Request {
   id: number;

@@ -4,22 +4,9 @@
 import forceAtlas2 from 'graphology-layout-forceatlas2';
 import Graph from 'graphology';
 import { boundsOf } from './frame';
+import type { Box, Line, Places, Point } from './geometry';
 import { radial } from './radial';
 import { spread } from './spread';
-
-export interface Box {
-  id: string;
-  width: number;
-} // width of the caption
-export interface Line {
-  from: string;
-  to: string;
-}
-export interface Point {
-  x: number;
-  y: number;
-}
-export type Places = Record<string, Point>;
 
 interface Body extends Point {
   vx: number;

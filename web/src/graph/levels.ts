@@ -1,5 +1,5 @@
 // The layout by levels: each node lies below its predecessors, and a tree has no crossings.
-import type { Box, Line, Places } from './layout';
+import type { Box, Line, Places } from './geometry';
 
 const leastGap = 90; // px between two levels
 

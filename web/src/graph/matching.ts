@@ -21,14 +21,20 @@ export const foldInCypher = (text: string): string =>
     `normalize(toLower(${text}), NFD)`,
   );
 
-const wordsOf = (text: string): string[] => fold(text).match(/[^\s,]+/g) ?? [text];
+export const wordsOf = (text: string): string[] => fold(text).match(/[^\s,]+/g) ?? [text];
 
-// A regular expression for each word of the text.
-export const patternsOf = (text: string): string[] =>
-  wordsOf(text).map((word) => {
-    const letters = [...word].map((letter) => `\\x{${letter.codePointAt(0)!.toString(16)}}`);
-    return `(?s).*${letters.join(`${accent}*`)}.*`;
-  });
+// The number that a word stands for, if it is one.
+export const numberIn = (word: string): number | bigint | undefined => {
+  if (/^-?\d+$/.test(word) && BigInt.asIntN(64, BigInt(word)) === BigInt(word)) return BigInt(word);
+  return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(word) ? Number(word) : undefined;
+};
+
+// A regular expression that finds any of the spellings of one word.
+export const patternOf = (spellings: string[]): string => {
+  const escaped = (word: string) =>
+    [...fold(word)].map((letter) => `\\x{${letter.codePointAt(0)!.toString(16)}}`).join(`${accent}*`);
+  return `(?s).*(${spellings.map(escaped).join('|')}).*`;
+};
 
 export interface Hit {
   node: Node;
@@ -40,14 +46,18 @@ export interface Hit {
 const leavesOf = (value: unknown): unknown[] =>
   /^(list|map)$/.test(typeOfInput(value)) ? Object.values(value as object).flatMap(leavesOf) : [value];
 
-export const hitOf = (node: Node, text: string): Hit => {
+// `values` are the numbers and times that the text stands for.
+export const hitOf = (node: Node, text: string, values: unknown[] = []): Hit => {
   const [wanted, words] = [fold(text), wordsOf(text)];
+  const plain = (value: unknown) => toText(value).replace(/(?<=^-?\d+)\.0$/, '');
+  const equals = new Set(values.map(plain));
   let best: Hit = { node, key: '', value: '', rank: Infinity };
-  for (const [key, values] of Object.entries(node.properties)) {
-    for (const value of leavesOf(values).map(toText)) {
+  for (const [key, property] of Object.entries(node.properties)) {
+    for (const leaf of leavesOf(property)) {
+      const value = toText(leaf);
       const folded = fold(value);
       const closeness = [folded === wanted, folded.startsWith(wanted), folded.includes(wanted), true].indexOf(true);
-      const rank = closeness + words.filter((word) => !folded.includes(word)).length;
+      const rank = equals.has(plain(leaf)) ? 0 : closeness + words.filter((word) => !folded.includes(word)).length;
       if (rank < best.rank) best = { node, key, value, rank };
     }
   }

@@ -1,6 +1,6 @@
 // Where a large graph's layout begins: each connected part as a tree around its best connected node, every subtree in
 // a sector of its own. From there ForceAtlas2 needs a fraction of the steps that it needs from a random start.
-import type { Point } from './layout';
+import type { Point } from './geometry';
 
 interface Tree {
   order: number[]; // parents before their children

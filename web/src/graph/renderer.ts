@@ -10,9 +10,11 @@ import { bendsOf } from './bends';
 import { Captions, captionWidth, type Caption } from './captions';
 import { fade, readPalette, type Palette } from './colours';
 import { byCoordinates, coordinatesOf } from './coordinates';
+import { withCorridor } from './corridor';
 import type { GraphData } from './data';
 import { frameOf, nodeScale, roomIn, zoomOf, type Disc, type Frame, type Size } from './frame';
-import { carefulNodes, grow, type Box, type Line, type Places, type Point } from './layout';
+import type { Box, Line, Places, Point } from './geometry';
+import { carefulNodes, grow } from './layout';
 import { cancelLayout, layOutByForces } from './layout-client';
 import { byLevels } from './levels';
 import { curve, distanceTo, drawAlong, drawArrow, loop } from './shapes';
@@ -25,6 +27,8 @@ const reach = 6; // px between the pointer and a relationship that it hits
 const mostHovered = 2000; // relationships that are searched on every move of the pointer
 const captionCell = 70; // px; among more than mostSpared nodes, each such square has at most one caption
 const leastCaptioned = 4; // px, the radius that a node needs there for a caption
+const mostStressed = 200; // nodes and relationships of a result's paths. If there are more, none of them stands out.
+const leastPathScale = 0.8; // of the nodes of a highlighted path, however small the others are
 
 // A node on the screen.
 interface Shown extends Disc {
@@ -178,6 +182,12 @@ export class GraphRenderer {
     return !graph.hasNode(selected) || graph.areNeighbors(node, selected);
   }
 
+  // What lies on a path gets its caption first, and a course that avoids other nodes.
+  private isOnPath(id: string): boolean {
+    const { path, onPaths } = this.data ?? {};
+    return path ? path.has(id) : !!onPaths && onPaths.size <= mostStressed && onPaths.has(id);
+  }
+
   private onScreen(id: string): Shown {
     const { sigma } = this;
     const node = sigma.getNodeDisplayData(id)!;
@@ -198,7 +208,8 @@ export class GraphRenderer {
     return [...cells.values()];
   }
 
-  // The selected node and the node under the pointer always have their captions. Larger nodes choose before smaller ones.
+  // The selected node and the node under the pointer always have their captions. So do those of a highlighted path.
+  // Among the others, the nodes of paths choose first, and then larger nodes before smaller ones.
   private drawOverlay() {
     const { graph, sigma, overlay, selected, hovered } = this;
     const view = sigma.getDimensions();
@@ -213,9 +224,15 @@ export class GraphRenderer {
     const captions = new Captions(view, few ? nodes : []);
     const ringed = nodes.filter(({ id }) => id === selected || id === hovered);
     for (const node of ringed) if (node.id === selected) captions.force(node.id, node, node.label);
-    const claims = (few ? nodes : this.largestPerCell(nodes))
-      .toSorted((a, b) => b.radius - a.radius)
-      .map((node) => ({ node, caption: captions.claim(node.id, node, node.label) }));
+    const onPath = nodes.filter(({ id }) => this.isOnPath(id));
+    const others = (few ? nodes : this.largestPerCell(nodes)).filter(({ id }) => !this.isOnPath(id));
+    const claims = [...onPath, ...others.toSorted((a, b) => b.radius - a.radius)].map((node) => {
+      const { id, label } = node;
+      return {
+        node,
+        caption: this.data?.path?.has(id) ? captions.force(id, node, label) : captions.claim(id, node, label),
+      };
+    });
     this.drawRelationships(captions);
     for (const { node, caption } of claims)
       if (caption && !ringed.includes(node)) this.drawCaption(node, caption, captions, false);
@@ -250,7 +267,7 @@ export class GraphRenderer {
     const colour = data.colour as string;
     const near = this.isNearSelection(id);
     return {
-      size: (data.radius as number) * this.scale,
+      size: (data.radius as number) * (this.data?.path?.has(id) ? Math.max(leastPathScale, this.scale) : this.scale),
       color: near ? colour : fade(colour, this.palette.ground),
       zIndex: id === this.selected ? 2 : near ? 1 : 0,
     };
@@ -291,11 +308,15 @@ export class GraphRenderer {
       const moved = !keep || hasNewPath || this.graph.order !== nodes.length;
       this.places = fixed;
       this.fill(data);
-      return moved ? this.fit(false) : this.reframe();
+      return moved ? this.fit(false, data.path) : this.reframe();
     }
-    // The nodes of a path need room between its ends, which only a new layout gives. A large graph would take too long.
+    // A new layout makes room for a path in a small graph. In a larger one it would not, so the path gets a corridor.
+    const path = boxes.length > carefulNodes ? data.path : undefined;
+    const steps = [...(path ?? [])].flatMap((id) => boxes.filter((box) => box.id === id));
+    const withPath = (places: Places) => (steps.length ? withCorridor(places, steps, room) : places);
     if (keep && !(hasNewPath && boxes.length <= carefulNodes)) {
       this.places = grow(this.places, boxes, lines);
+      if (hasNewPath) this.places = withPath(this.places);
       this.fill(data);
       const within = (value: number, [low, high]: [number, number]) => value > low && value < high;
       if (hasNewPath) this.fit(false, data.path);
@@ -304,11 +325,11 @@ export class GraphRenderer {
       return;
     }
     let first = true;
-    await layOutByForces({ boxes, lines, aspect }, (places) => {
-      this.places = places;
+    await layOutByForces({ boxes, lines, aspect }, (found) => {
+      const places = (this.places = withPath(found));
       if (first) this.fill(data);
       else this.graph.updateEachNodeAttributes((id, node) => ({ ...node, x: places[id].x, y: -places[id].y }));
-      if (first) this.fit(false);
+      if (first) this.fit(false, path);
       else this.reframe(); // the camera stays where the user moved it
       first = false;
     });
@@ -338,7 +359,7 @@ export class GraphRenderer {
     }
     const lineStyles = relationshipStylesOf(drawn, lookOf, this.palette);
     const places = Object.fromEntries([...data.nodes.keys()].map((id) => [id, this.places[id]]));
-    const bends = bendsOf(places, linesOf(drawn), (at) => data.path?.has(drawn[at].elementId) ?? false);
+    const bends = bendsOf(places, linesOf(drawn), (at) => this.isOnPath(drawn[at].elementId));
     const loopsAt = new Map<string, number>();
     for (const [at, r] of drawn.entries()) {
       const ends = [r.startNodeElementId, r.endNodeElementId];

@@ -6,7 +6,17 @@ import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { names } from '../schema/names';
-import { foldInCypher, groupByLabels, hitOf, mostFound, patternsOf, type Group, type Hit } from './matching';
+import {
+  foldInCypher,
+  groupByLabels,
+  hitOf,
+  mostFound,
+  numberIn,
+  patternOf,
+  wordsOf,
+  type Group,
+  type Hit,
+} from './matching';
 
 const mostNamedKeys = 100;
 const mostFloats = 32; // a longer list of floats is an embedding, whose digits would match every number
@@ -28,7 +38,7 @@ const indexSeeks = async (database: string): Promise<string[]> => {
     .catch(() => []); // a user who may not list indexes has only the scans
   const seeks = indexes.flatMap(({ type, labelsOrTypes, properties }) => {
     const [[label], [key, ...more]] = [labelsOrTypes, properties] as string[][];
-    const tests = ['STARTS WITH $text', type === 'TEXT' ? 'CONTAINS $text' : '= $number'];
+    const tests = ['STARTS WITH $text', type === 'TEXT' ? 'CONTAINS $text' : 'IN $values'];
     return (more.length ? [] : tests).map(
       (test) => `MATCH (n:${quoted(label)}) WHERE n.${quoted(key)} ${test} ${returned}`,
     );
@@ -44,8 +54,9 @@ const labelsToScan = async (database: string): Promise<string[]> => {
 };
 
 // Named keys are read column by column, which is twenty times as fast unless there are very many.
-const literalScan = (label: string, keys: string[], test: string): string => {
-  const fits = (value: string) => `toLower(toStringOrNull(${value})) ${test} $lower`;
+const literalScan = (label: string, keys: string[], test: string, hasValues: boolean): string => {
+  const fits = (value: string) =>
+    `toLower(toStringOrNull(${value})) ${test} $lower${hasValues ? ` OR ${value} IN $values` : ''}`;
   const named = keys.length <= mostNamedKeys && keys.map((key) => fits(`n.${quoted(key)}`)).join(' OR ');
   return `MATCH (n:${label}) WHERE ${named || `any(key IN keys(n) WHERE ${fits('n[key]')})`} ${returned}`;
 };
@@ -59,10 +70,38 @@ const wordScan = (label: string): string => `MATCH (n:${label})
   WITH n, ${foldInCypher('text')} AS folded
   WHERE all(pattern IN $patterns WHERE folded =~ pattern) ${returned}`;
 
-const parametersFor = (text: string) => {
-  const isInteger = /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
-  const number = isInteger ? BigInt(text) : Number(text) || null;
-  return { text, number, lower: text.toLowerCase(), patterns: patternsOf(text), jsonKey };
+const temporalTypes = ['date', 'datetime', 'localdatetime', 'time', 'localtime', 'duration'];
+
+// The values that a word stands for besides itself, and how the server writes each. It writes 0.0005 as 5.0E-4.
+const readingsOf = async (database: string, word: string): Promise<{ value: unknown; text: string }[]> => {
+  const number = numberIn(word);
+  const isTemporal = /^([+-]?\d{4,}-\d\d-\d\d|\d\d:\d\d|PT?-?\d)/i.test(word);
+  const expressions =
+    number === undefined
+      ? isTemporal
+        ? temporalTypes.map((type) => `${type}($word)`)
+        : []
+      : ['$number', 'toFloat($number)'];
+  const parameters = { word: word.replace(/^[^[]*/, (start) => start.toUpperCase()), number: number ?? null };
+  const readings = [];
+  for (const expression of expressions) {
+    const question = `WITH ${expression} AS value RETURN value, toString(value) AS text`;
+    // The server refuses a word that is no value of this type.
+    const [row] = await connections()
+      .ask(database, question, parameters)
+      .catch(() => []);
+    if (row && (number === undefined || row.value == number))
+      readings.push({ value: row.value, text: String(row.text) });
+  }
+  return readings;
+};
+
+const parametersFor = async (database: string, text: string) => {
+  const values = (await readingsOf(database, text)).map(({ value }) => value);
+  const patterns = [];
+  for (const word of wordsOf(text))
+    patterns.push(patternOf([word, ...(await readingsOf(database, word)).map((reading) => reading.text)]));
+  return { text, values, lower: text.toLowerCase(), patterns, jsonKey };
 };
 
 // Reports the findings whenever they change, until the signal aborts the search.
@@ -72,7 +111,8 @@ export const search = async (
   signal: AbortSignal,
   report: (findings: Findings) => void,
 ): Promise<void> => {
-  const parameters = parametersFor(text);
+  const parameters = await parametersFor(database, text);
+  const hasValues = parameters.values.length > 0;
   const hits = new Map<string, Hit>();
   const tell = (state?: Partial<Findings>) =>
     signal.aborted || report({ groups: groupByLabels([...hits.values()]), ...state });
@@ -84,7 +124,7 @@ export const search = async (
     for (const [i, statement] of statements.entries()) {
       if (signal.aborted) break;
       const row = ([node]: unknown[]) => {
-        hits.set((node as Node).elementId, hitOf(node as Node, text));
+        hits.set((node as Node).elementId, hitOf(node as Node, text, parameters.values));
         counts[i]++;
       };
       const { home } = connections();
@@ -97,7 +137,7 @@ export const search = async (
         { row },
         { timeout, metadata: internal },
       );
-      signal.onabort = () => void stream.stop().catch(() => {});
+      signal.onabort = stream.stop;
       try {
         const { resultAvailableAfter, resultConsumedAfter } = await stream.done;
         timeout = Math.max(1, timeout - Number(resultAvailableAfter ?? 0) - Number(resultConsumedAfter ?? 0));
@@ -114,9 +154,9 @@ export const search = async (
     await pass(await indexSeeks(database));
     const labels = await labelsToScan(database);
     const keys = (await connections().ask(database, 'CALL db.propertyKeys()')).map((row) => String(row.propertyKey));
-    const counts = await pass(labels.map((label) => literalScan(label, keys, 'CONTAINS')));
+    const counts = await pass(labels.map((label) => literalScan(label, keys, 'CONTAINS', hasValues)));
     // Where a scan has reached its limit, longer values may have crowded out the equal ones.
-    await pass(labels.filter((_, i) => counts[i] > mostFound).map((label) => literalScan(label, keys, '=')));
+    await pass(labels.filter((_, i) => counts[i] > mostFound).map((label) => literalScan(label, keys, '=', hasValues)));
     await pass(labels.filter((_, i) => counts[i] <= mostFound).map(wordScan), lateWordScan);
     tell({ done: true, problem });
   } catch (error) {

@@ -1,6 +1,6 @@
 // Computes the course of a relationship on the screen, in pixels. The page needs it to draw loops, to keep captions
 // from overlapping, and to find the relationship nearest to the pointer.
-import type { Point } from './layout';
+import type { Point } from './geometry';
 
 const pieces = 24;
 const sample = (at: (t: number) => Point) => Array.from({ length: pieces + 1 }, (_, i) => at(i / pieces));

@@ -1,7 +1,7 @@
 // Lays out a few hundred nodes. Forces alone crowd the well-connected nodes into the middle. Each node is therefore
 // pulled towards its own cell of the view afterwards, and nodes that touch push each other away.
 import { forceCollide, forceLink, forceManyBody, forceSimulation, forceX, forceY } from 'd3-force';
-import type { Point } from './layout';
+import type { Point } from './geometry';
 import { radial } from './radial';
 
 const pitch = 84; // the side of the square that an average node has to itself, in px

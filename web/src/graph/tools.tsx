@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks';
 import { readFailure } from '../bolt/errors';
 import type { Node } from '../bolt/values';
 import { captionOf } from '../query/cell';
-import type { Result } from '../query/run';
+import type { Result } from '../query/result';
 import { Button } from '../ui/controls';
 import { toast } from '../ui/overlay';
 import { plural } from '../ui/text';

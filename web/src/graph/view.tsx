@@ -9,9 +9,9 @@ import { names, uniqueKeys } from '../schema/names';
 import { IconButton } from '../ui/controls';
 import { say, toast } from '../ui/overlay';
 import { plural } from '../ui/text';
-import type { Result } from '../query/run';
+import type { Result } from '../query/result';
 import type { GraphData } from './data';
-import { collapse, connect, expand, hide, type Bundle } from './explore';
+import { collapse, connect, expand, hide, type Bundle, type Expansion } from './explore';
 import { Legend } from './legend';
 import type { GraphRenderer } from './renderer';
 import { found, pathStart, selected } from './selection';
@@ -20,13 +20,17 @@ import { LayoutChoice, PathState } from './tools';
 let renderer: GraphRenderer | null = null;
 export const picture = () => renderer?.picture();
 
+const reportOf = ({ nodes, relationships, isComplete }: Expansion, bundle?: Bundle): string => {
+  if (!relationships) return bundle ? 'No further node' : 'All its neighbours are here already.';
+  const added = `${nodes ? plural(nodes, 'node') : plural(relationships, 'relationship')} added`;
+  return isComplete ? added : `${added}. It has more, which the counts in its details add.`;
+};
+
 export const expandSelected = async (bundle?: Bundle) => {
   if (!selected.value) return;
   try {
     const added = await expand(selected.value, bundle);
-    toast(
-      added ? `${plural(added, 'node')} added` : bundle ? 'No further node' : 'All its neighbours are here already.',
-    );
+    if (added) toast(reportOf(added, bundle));
   } catch (error) {
     toast(readFailure(error).message);
   }
@@ -123,6 +127,7 @@ export const GraphView = ({ result }: { result: Result }) => {
     if (graph.nodes.has(found.value ?? '')) [selected.value, found.value] = [found.value, null];
     const nodes = graph.nodes.size;
     let current = true;
+    setProblem('');
     distinguish(graph.allNodes(), names.peek().labels, uniqueKeys.peek());
     void renderer.show(graph, keep).then(() => {
       renderer?.select(selected.value);

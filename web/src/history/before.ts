@@ -4,7 +4,7 @@ import { connections } from '../app/session';
 import { readFailure } from '../bolt/errors';
 import { chooseDatabase } from '../database/state';
 import { assignParameter } from '../query/parameters';
-import { run, text } from '../query/run';
+import { editAndRun } from '../query/run';
 import { closeDialog, toast } from '../ui/overlay';
 import { nodesOf, readChanges } from './source';
 import type { Target } from './undos';
@@ -26,7 +26,6 @@ export const lookBefore = async (database: string, target: Target) => {
   }
   closeDialog();
   if (changed.length) assignParameter('changed', [...new Set(changed)]);
-  text.value = changed.length ? around : anywhere;
   go('query');
-  await run(text.value, { show: 'graph' });
+  await editAndRun(changed.length ? around : anywhere, { show: 'graph' });
 };

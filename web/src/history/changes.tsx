@@ -7,16 +7,16 @@ import { Button } from '../ui/controls';
 import { Folded } from '../ui/folded';
 import { capital, list, number, plural } from '../ui/text';
 import { differences } from './differences';
-import type { Change, Entity, Preview, Total } from './source';
+import type { Change, Count, Entity, Preview } from './source';
 
 const longest = 120; // the maximum number of characters that are shown of a node's name
 const placesAtFirst = 12; // of one entity's differences
 
 const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text);
-const sum = (totals: Total[]) => totals.reduce((all, { count }) => all + count, 0);
+const sum = (totals: Count[]) => totals.reduce((all, { count }) => all + count, 0);
 
 // Returns a sentence for each action that occurs, such as "Deletes 2 nodes and 1 relationship."
-export const summarize = (totals: Total[], verbs: Partial<Record<Change['action'], string>>): string[] =>
+export const summarize = (totals: Count[], verbs: Partial<Record<Change['action'], string>>): string[] =>
   Object.entries(verbs).flatMap(([action, verb]) => {
     const counts = ['node', 'relationship'].flatMap((entity) => {
       const count = sum(totals.filter((total) => total.action === action && total.entity === entity));
@@ -79,7 +79,8 @@ export const Values = ({ before, after }: { before: Entity | null; after: Entity
   );
 };
 
-const reasonOf = (conflict: string) => capital(conflict.replace(/^.*? cannot be undone: |\. Undo that one first.*$/g, ''));
+const reasonOf = (conflict: string) =>
+  capital(conflict.replace(/^.*? cannot be undone: |\. Undo that one first.*$/g, ''));
 
 export const Changes = ({ preview: { changes, totals, nodes }, label }: { preview: Preview; label: string }) => (
   <div>

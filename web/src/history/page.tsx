@@ -1,7 +1,7 @@
 // The History view lists the database's commits, newest first. The user can view the graph before a commit, or undo the
 // commit. All batches of a statement share one row. A filter selects commits for one undo. Further tabs compare two
 // states, and list the snapshots and the dropped databases.
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { isGranted, mayChange } from '../app/rights';
 import { go } from '../app/routes';
 import { system } from '../bolt/connections';
@@ -12,6 +12,7 @@ import { momentOf, presentOf } from '../database/name';
 import { checkDatabase, database as chosen, trouble } from '../database/state';
 import { Button, Tabs } from '../ui/controls';
 import { useLoaded } from '../ui/load';
+import { usePolling } from '../ui/polling';
 import { list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
 import { Compare } from './compare';
@@ -33,16 +34,19 @@ import {
   type Window,
 } from './source';
 import { openUndo } from './undo';
-import { statementTarget, type Target } from './undos';
+import { statementTarget, type Target, type Undo } from './undos';
 
 const interval = 2000; // ms between polls for newer commits
 
-const Counts = ({ commit: { counts, schemaChanged }, schema }: { commit: Commit; schema?: string[] }) => {
+const Counts = ({ commit: { counts, schemaChanged, statement }, schema }: { commit: Commit; schema?: string[] }) => {
   const parts = ['Deleted', 'Updated', 'Created'].flatMap((verb) => {
-    const things = ['node', 'relationship']
-      .filter((noun) => counts[`${noun}s${verb}`])
-      .map((noun) => plural(counts[`${noun}s${verb}`], noun));
-    return things.length ? [`${verb} ${list(things)}`] : [];
+    // Several batches may have updated the same entity, and the history has only each batch's count.
+    const mayRepeat = verb === 'Updated' && (statement?.batches.length ?? 0) > 1;
+    const things = ['node', 'relationship'].flatMap((noun) => {
+      const count = counts[`${noun}s${verb}`];
+      return count ? [mayRepeat ? `${plural(count, 'update')} of ${noun}s` : plural(count, noun)] : [];
+    });
+    return things.length ? [`${mayRepeat ? 'Made' : verb} ${list(things)}`] : [];
   });
   if (schemaChanged) parts.push(...(schema?.length ? schema : ['Changed the schema']));
   return (
@@ -61,18 +65,25 @@ interface RowProps {
   database: string;
   commit: Commit;
   schema?: string[]; // the commit's changes to indexes and constraints
-  undos: Map<number, number>; // see readUndos
+  undos: Map<number, Undo>; // see readUndos
   earliest: number; // see Window
   undone: () => void;
 }
 
 const batchesOf = (count: number) => (count === 1 ? '1 batch' : `${number(count)} batches`);
 
-const undoneText = ({ txId, statement }: Commit, undos: Map<number, number>) => {
-  if (!statement) return undos.has(txId) && `Undone by commit ${undos.get(txId)}`;
-  const count = statement.batches.filter((batch) => undos.has(batch)).length;
-  if (count === statement.batches.length) return 'Undone';
-  return count > 0 && `${number(count)} of ${batchesOf(statement.batches.length)} undone`;
+const undoneText = ({ txId, statement }: Commit, undos: Map<number, Undo>) => {
+  const undo = undos.get(txId);
+  if (!statement) return undo && `${undo.inPart ? 'Partly undone' : 'Undone'} by commit ${undo.txId}`;
+  const { batches } = statement;
+  const [whole, partly] = [false, true].map(
+    (inPart) => batches.filter((batch) => undos.get(batch)?.inPart === inPart).length,
+  );
+  if (whole === batches.length) return 'Undone';
+  return (
+    whole + partly > 0 &&
+    `${number(whole)} of ${batchesOf(batches.length)} undone${partly ? `, and ${number(partly)} partly` : ''}`
+  );
 };
 
 const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) => {
@@ -93,8 +104,17 @@ const Row = ({ database, commit, schema, undos, earliest, undone }: RowProps) =>
       <Time at={at} />
       <Who user={user} />
       <div class="what">
-        {!statement && commit.undoneTxId !== undefined && <b>Undid commit {commit.undoneTxId}</b>}
-        {statement?.undoes && <b>Undid {plural(statement.batches.length, 'commit')}</b>}
+        {!statement && commit.undoneTxId !== undefined && (
+          <b>
+            Undid {commit.undoneInPart && 'a part of '}commit {commit.undoneTxId}
+          </b>
+        )}
+        {statement?.undoes && (
+          <b>
+            Undid {plural(statement.batches.length, 'commit')}
+            {commit.undoneInPart && ', not wholly'}
+          </b>
+        )}
         <Counts commit={commit} schema={schema} />
         {statement && (
           <small>
@@ -174,14 +194,14 @@ const Empty = ({ database, window }: { database: string; window: Window }) => (
 );
 
 // Newer commits are announced instead of inserted, so that the list does not move while the user reads.
-const useLastCommit = (database: string) => {
-  const [last, setLast] = useState(0);
-  useEffect(() => {
-    const look = () => readWindow(database).then((window) => setLast(window.last), checkDatabase);
-    const timer = setInterval(() => document.hidden || look(), interval);
-    return () => clearInterval(timer);
-  }, []);
-  return last;
+const useLastCommit = (database: string): { last: number; isKnown: boolean } => {
+  const [state, setState] = useState({ last: 0, isKnown: true });
+  const look = async () => {
+    const window = await readWindow(database).catch(() => void checkDatabase());
+    setState({ last: window?.last ?? 0, isKnown: !!window });
+  };
+  usePolling(look, interval, []);
+  return state;
 };
 
 const Commits = ({ database }: { database: string }) => {
@@ -199,7 +219,8 @@ const Commits = ({ database }: { database: string }) => {
     const oldest = Math.min(window.last, ...commits.map(({ txId, statement }) => statement?.id ?? txId));
     return { window, start, commits, filter, selected, undos: await readUndos(database, oldest, window.last) };
   }, [starts, onlyDeletions, filter]);
-  const newer = useLastCommit(database) - (value?.window.last ?? Infinity);
+  const { last, isKnown } = useLastCommit(database);
+  const newer = last - (value?.window.last ?? Infinity);
   const toNewest = () => setStarts([]);
   const retry = () => {
     setFilter(noFilter); // a failure hides the form, which then comes back empty
@@ -231,6 +252,7 @@ const Commits = ({ database }: { database: string }) => {
           {newer > 0 && <Button onClick={toNewest}>Show {plural(newer, 'newer commit')}</Button>}
         </div>
       )}
+      {value && !isKnown && <p class="note">The list may be out of date, because newer commits cannot be read.</p>}
       {failure && <Refusal database={database} failure={failure} retry={retry} />}
       {value && !isGranted('past', database) && (
         <p class="note">To see an earlier state or to undo a commit, you need the privilege READ HISTORY.</p>
@@ -288,7 +310,11 @@ const Commits = ({ database }: { database: string }) => {
             </ol>
           ) : (
             <p class="note">
-              {starts.length ? 'Older commits are not kept.' : isEmpty(value.filter) ? 'None of them deleted a node or a relationship.' : 'None of them fits. Other users’ names and metadata need the privilege SHOW TRANSACTION.'}
+              {starts.length
+                ? 'Older commits are not kept.'
+                : isEmpty(value.filter)
+                  ? 'None of them deleted a node or a relationship.'
+                  : 'None of them fits. Other users’ names and metadata need the privilege SHOW TRANSACTION.'}
             </p>
           )}
           {(older || starts.length > 0) && (

@@ -3,7 +3,15 @@ import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import { toText, type Node } from '../bolt/values';
 import type { Condition } from './selection';
-import { previewStatement, standingUndos, statementTarget, type AfterTriggers, type OnConflict, type Target } from './undos';
+import {
+  previewStatement,
+  standingUndos,
+  statementTarget,
+  type AfterTriggers,
+  type OnConflict,
+  type Target,
+  type Undo,
+} from './undos';
 
 export interface Commit {
   txId: number;
@@ -13,6 +21,7 @@ export interface Commit {
   counts: Record<string, number>; // nodesCreated and so on
   schemaChanged: boolean;
   undoneTxId?: number; // the commit that this one has undone
+  undoneInPart: boolean; // it has left some changes of that commit, or one of the statement's batches has
   // Set if this entry stands for all batches of a statement. `txId` is then the batch at which the list shows the entry.
   statement?: { id: number; batches: number[]; undoes: boolean };
 }
@@ -45,12 +54,14 @@ export interface Change {
   conflict: string | null;
   conflictTxId: bigint | null;
 }
-export interface Total extends Pick<Change, 'action' | 'entity' | 'conflictTxId'> {
+export interface Count extends Pick<Change, 'action' | 'entity'> {
+  count: number;
+}
+export interface Total extends Count, Pick<Change, 'conflictTxId'> {
   isConflict: boolean;
   // Set for the conflicts of a selection: the commit that has them, and what becomes of that commit.
   txId: bigint | null;
   outcome: OnConflict | null;
-  count: number;
 }
 export interface Revision extends Pick<Commit, 'txId' | 'at' | 'user' | 'metadata'> {
   change: string;
@@ -60,6 +71,7 @@ export interface Revision extends Pick<Commit, 'txId' | 'at' | 'user' | 'metadat
 export interface Preview {
   changes: Change[]; // a limited number of changes, with conflicts first
   totals: Total[];
+  entities?: Count[]; // for an undo: each entity once, with what becomes of it. Absent if there are too many to count
   nodes: Map<string, Entity>; // for naming nodes, also as the ends of relationships
 }
 
@@ -71,7 +83,7 @@ const counters = ['Deleted', 'Updated', 'Created'].flatMap((verb) => [`nodes${ve
 export const timeOf = (value: unknown) => (value as { toStandardDate: () => Date }).toStandardDate().getTime();
 
 export const readWindow = async (database: string): Promise<Window> => {
-  const [row] = await connections().ask(database, 'CALL db.history.window()');
+  const [row] = await connections().poll(database, 'CALL db.history.window()');
   const earliestAt = row.earliestTime ? timeOf(row.earliestTime) : undefined;
   return { earliest: Number(row.earliestTxId), earliestAt, last: Number(row.lastTxId) };
 };
@@ -97,7 +109,7 @@ export const targetOf = async (database: string, txId: number): Promise<Target> 
 const readUpToBatch = async (database: string, { before, listed }: Start, condition: Condition) => {
   const rows = await askHistory(
     database,
-    `txId, time, user, metadata, schemaChanged, statementId, undoneTxId, ${counters.join(', ')}`,
+    `txId, time, user, metadata, schemaChanged, statementId, undoneTxId, undoneInPart, ${counters.join(', ')}`,
     `WHERE (statementId IS NULL OR NOT statementId IN $listed) AND ${condition.text} RETURN * LIMIT ${pageSize + 1}`,
     { ...condition.parameters, before: BigInt(before), listed: listed.map(BigInt) },
   );
@@ -110,6 +122,7 @@ const readUpToBatch = async (database: string, { before, listed }: Start, condit
     counts: countsOf(row),
     schemaChanged: row.schemaChanged === true,
     undoneTxId: row.undoneTxId === null ? undefined : Number(row.undoneTxId),
+    undoneInPart: row.undoneInPart === true,
     statement: row.statementId === null ? undefined : { id: Number(row.statementId), batches: [], undoes: false },
   }));
 };
@@ -122,10 +135,11 @@ const withAllBatches = async (database: string, commits: Commit[], last: number)
   if (!ids.length) return commits;
   const rows = await connections().ask(
     database,
-    `CALL db.history($before) YIELD txId, statementId, undoneTxId, schemaChanged, ${counters.join(', ')}
+    `CALL db.history($before) YIELD txId, statementId, undoneTxId, undoneInPart, schemaChanged, ${counters.join(', ')}
      WITH * LIMIT $count WITH * WHERE statementId IN $ids
      RETURN statementId, collect(txId) AS batches, count(undoneTxId) > 0 AS undoes,
-       max(schemaChanged) AS schemaChanged, ${counters.map((name) => `sum(${name}) AS ${name}`).join(', ')}`,
+       max(undoneInPart) AS undoneInPart, max(schemaChanged) AS schemaChanged,
+       ${counters.map((name) => `sum(${name}) AS ${name}`).join(', ')}`,
     { before: BigInt(last + 1), count: BigInt(last + 1 - Math.min(...ids)), ids: ids.map(BigInt) },
   );
   return commits.map((commit) => {
@@ -133,7 +147,13 @@ const withAllBatches = async (database: string, commits: Commit[], last: number)
     if (!row) return commit;
     const batches = (row.batches as bigint[]).map(Number);
     const statement = { id: Number(row.statementId), batches, undoes: row.undoes === true };
-    return { ...commit, counts: countsOf(row), schemaChanged: row.schemaChanged === true, statement };
+    return {
+      ...commit,
+      counts: countsOf(row),
+      schemaChanged: row.schemaChanged === true,
+      undoneInPart: row.undoneInPart === true,
+      statement,
+    };
   });
 };
 
@@ -159,14 +179,20 @@ export const readCommits = async (
 };
 
 // Maps each undone commit between `oldest` and `last` to the commit that undid it.
-export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, number>> => {
+export const readUndos = async (database: string, oldest: number, last: number): Promise<Map<number, Undo>> => {
   const rows = await askHistory(
     database,
-    'txId, undoneTxId',
-    'LIMIT $count WITH * WHERE undoneTxId IS NOT NULL RETURN txId, undoneTxId',
+    'txId, undoneTxId, undoneInPart',
+    'LIMIT $count WITH * WHERE undoneTxId IS NOT NULL RETURN *',
     { before: BigInt(last + 1), count: BigInt(last - oldest) },
   );
-  return standingUndos(rows.map((row) => ({ txId: Number(row.txId), undoneTxId: Number(row.undoneTxId) })));
+  return standingUndos(
+    rows.map((row) => ({
+      txId: Number(row.txId),
+      undoneTxId: Number(row.undoneTxId),
+      inPart: row.undoneInPart === true,
+    })),
+  );
 };
 
 // `source` is the beginning of a statement, which binds the fields of Change and of Total.
@@ -196,8 +222,12 @@ const previewSource = (target: Target, onConflict: OnConflict, states: string, a
   `${previewStatement(target, onConflict, afterTriggers)} YIELD action, entity, elementId, ${states} conflict, conflictTxId` +
   (target.selection ? ', txId, outcome' : ' WITH *, null AS txId, null AS outcome');
 
-export const readChanges = (database: string, target: Target, onConflict: OnConflict = 'fail', afterTriggers?: AfterTriggers): Promise<Change[]> =>
-  listChanges(database, previewSource(target, onConflict, 'now, then,', afterTriggers));
+export const readChanges = (
+  database: string,
+  target: Target,
+  onConflict: OnConflict = 'fail',
+  afterTriggers?: AfterTriggers,
+): Promise<Change[]> => listChanges(database, previewSource(target, onConflict, 'now, then,', afterTriggers));
 
 // The node itself, or the ends of the relationship.
 export const nodesOf = ({ entity, elementId, now, then }: Change): string[] => {
@@ -231,12 +261,37 @@ const withNodes = async (changes: Change[], count: () => Promise<Total[]>, state
   return { changes, totals, nodes };
 };
 
-export const readPreview = async (database: string, target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers): Promise<Preview> =>
-  withNodes(
+// Several commits may have changed one entity. Their steps come newest first, so the first step tells whether the entity
+// exists now, and the last step whether it will.
+const countEntities = async (database: string, source: string): Promise<Count[]> => {
+  const rows = await connections().ask(
+    database,
+    `${source} WITH * WHERE conflict IS NULL AND action <> 'keep'
+     WITH entity, elementId, collect(action) AS steps
+     WITH entity, steps[0] <> 'restore' AS isThere, steps[-1] <> 'delete' AS willBeThere WHERE isThere OR willBeThere
+     RETURN entity, CASE WHEN NOT isThere THEN 'restore' WHEN willBeThere THEN 'revert' ELSE 'delete' END AS action,
+       count(*) AS count`,
+  );
+  return rows.map((row) => ({ ...(row as unknown as Count), count: Number(row.count) }));
+};
+
+export const readPreview = async (
+  database: string,
+  target: Target,
+  onConflict: OnConflict,
+  afterTriggers?: AfterTriggers,
+): Promise<Preview> => {
+  const source = previewSource(target, onConflict, '', afterTriggers);
+  const preview = await withNodes(
     await readChanges(database, target, onConflict, afterTriggers),
-    () => countChanges(database, previewSource(target, onConflict, '', afterTriggers)),
+    () => countChanges(database, source),
     [database, `${database}@${target.txId - 1}`],
   );
+  const entities = target.selection
+    ? await countEntities(database, source).catch(() => undefined)
+    : preview.totals.filter(({ isConflict }) => !isConflict);
+  return { ...preview, entities };
+};
 
 // An empty `to` is the last commit, which is looked up so that all questions concern the same state.
 export const readDifference = async (database: string, from: string, to: string): Promise<Preview> => {

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
 import type { Parameters } from '../bolt/connections';
+import { readFailure } from '../bolt/errors';
 import { tell, toPresent } from '../database/banner';
 import { isPast } from '../database/name';
 import { database as chosen, refreshDatabase } from '../database/state';
@@ -10,10 +11,10 @@ import { Action, Points } from '../ui/action';
 import { Button } from '../ui/controls';
 import { useLoaded } from '../ui/load';
 import { openDialog } from '../ui/overlay';
-import { capital, list, number } from '../ui/text';
+import { capital, list, number, plural } from '../ui/text';
 import { lookBefore } from './before';
 import { Changes, summarize } from './changes';
-import { readPreview, targetOf, type Total } from './source';
+import { readPreview, targetOf, type Preview, type Total } from './source';
 import { undoStatement, type AfterTriggers, type OnConflict, type Target } from './undos';
 
 const mostNamed = 5; // the maximum number of commits that a sentence names
@@ -31,13 +32,11 @@ const commitsText = (txIds: number[]) => {
 const withOutcome = (totals: Total[], wanted: OnConflict) =>
   newestFirst(totals.filter(({ isConflict, outcome }) => isConflict && outcome === wanted).map(({ txId }) => txId));
 
-const consequences = (totals: Total[]) => {
+const consequences = ({ totals, entities }: Preview) => {
   const [skipped, split] = [withOutcome(totals, 'skip'), withOutcome(totals, 'split')];
   return [
-    ...summarize(
-      totals.filter(({ isConflict }) => !isConflict),
-      verbs,
-    ),
+    ...summarize(entities ?? totals.filter(({ isConflict }) => !isConflict), verbs),
+    !entities && 'These numbers count a node or a relationship once for each commit that has changed it.',
     skipped.length > 0 && `Leaves ${commitsText(skipped)} whole.`,
     split.length > 0 && `Splits ${commitsText(split)}.`,
   ];
@@ -46,17 +45,25 @@ const consequences = (totals: Total[]) => {
 // Other commits may have come since the preview, so this tells what has really happened.
 const resultText = (name: string, result: Parameters) => {
   const counts = Object.entries(result).filter(([key]) => /^(nodes|relationships)/.test(key));
-  const changes = changesOf(Object.fromEntries(counts.map(([key, count]) => [key, Number(count)])));
-  const exceptions = Object.entries({ skipped: 'stayed whole', split: 'stayed in part' }).flatMap(([key, words]) => {
+  // The counts of several commits are sums, in which an entity may occur more than once.
+  const changes =
+    Number(result.commits ?? 1) > 1
+      ? `${plural(Number(result.commitsUndone), 'commit')} reversed`
+      : changesOf(Object.fromEntries(counts.map(([key, count]) => [key, Number(count)])));
+  const exceptions = Object.entries({
+    skipped: 'stayed whole',
+    expiries: 'of expiry stayed whole',
+    split: 'stayed in part',
+  }).flatMap(([key, words]) => {
     const txIds = newestFirst((result[key] ?? []) as bigint[]);
     return txIds.length ? [`${commitsText(txIds)} ${words}`] : [];
   });
-  const except = exceptions.length ? `, but ${list(exceptions)}` : '';
-  return `${capital(name)} is undone${except}${changes && `: ${changes}`}`;
+  const outcome = exceptions.length ? `is not wholly undone, because ${list(exceptions)}` : 'is undone';
+  return `${capital(name)} ${outcome}${changes && `: ${changes}`}`;
 };
 
 const conflictChoices: Record<OnConflict, string> = {
-  fail: 'Undo nothing',
+  fail: 'Stop. A conflict that is listed here prevents the whole undo',
   skip: 'Leave each such commit whole, and undo the others',
   split: 'Split each such commit, which may undo one half of a transfer',
 };
@@ -130,10 +137,11 @@ const Undo = (props: Props) => {
   // Only the server knows whether a trigger can write, and it refuses an undo that makes no choice then.
   const [hasTriggers, setHasTriggers] = useState(false);
   const [afterTriggers, setAfterTriggers] = useState<AfterTriggers>();
+  const [stops, setStops] = useState(0); // attempts that have failed, after each of which less may be left
   const statement = undoStatement(target, onConflict, afterTriggers);
   const { value, failure } = useLoaded(
     async () => ({ preview: await readPreview(database, target, onConflict, afterTriggers), previewed: statement }),
-    [statement],
+    [statement, stops],
   );
   const preview = value?.previewed === statement ? value.preview : undefined;
   const blocked = onConflict === 'fail' && preview?.totals.some(({ isConflict }) => isConflict);
@@ -150,8 +158,14 @@ const Undo = (props: Props) => {
           setHasTriggers(true);
           throw new Error('Nothing was undone yet. Choose whether the triggers fire, and then undo again.');
         }
-        if (inBatches) await refresh().catch(() => {}); // some batches may have been undone
-        throw error;
+        setStops(stops + 1);
+        void refresh().catch(() => {}); // some of it, or all of it, may have been undone
+        const { code, message } = readFailure(error);
+        if (!inBatches || !code.includes('ConstraintValidationFailed')) throw error;
+        throw new Error(
+          `${message.replace(/ To continue, .*/s, '')} Choose to leave each such commit whole, or remove the cause. ` +
+            'Then undo again.',
+        );
       });
     await refresh();
     return resultText(name, result);
@@ -169,7 +183,7 @@ const Undo = (props: Props) => {
           Working out what would change
         </p>
       );
-    if (!preview.changes.length) return <p>There is nothing to undo: later commits have reversed all of it.</p>;
+    if (!preview.changes.length) return <p>Nothing is left that an undo would change.</p>;
     return (
       <>
         {blocked ? (
@@ -177,7 +191,7 @@ const Undo = (props: Props) => {
         ) : (
           <Points>
             {[
-              ...consequences(preview.totals),
+              ...consequences(preview),
               inBatches
                 ? 'Other commits stay. The undo reverses one commit at a time, newest first, and can itself be undone.'
                 : 'Later commits stay. The undo is a new commit, which can itself be undone.',
@@ -205,15 +219,26 @@ const Undo = (props: Props) => {
       }
     >
       {body()}
-      {inBatches && (blocked || onConflict !== 'fail') && (
-        <Choice name="onConflict" legend="If a commit has a conflict" choices={conflictChoices} chosen={onConflict} choose={setOnConflict} />
+      {inBatches && (blocked || stops > 0 || onConflict !== 'fail') && (
+        <Choice
+          name="onConflict"
+          legend="If a commit has a conflict"
+          choices={conflictChoices}
+          chosen={onConflict}
+          choose={setOnConflict}
+        />
       )}
       {hasTriggers && (
-        <Choice name="afterTriggers" legend="Triggers of this database write after each commit" choices={triggerChoices} chosen={afterTriggers} choose={setAfterTriggers} />
+        <Choice
+          name="afterTriggers"
+          legend="Triggers of this database write after each commit"
+          choices={triggerChoices}
+          chosen={afterTriggers}
+          choose={setAfterTriggers}
+        />
       )}
     </Action>
   );
 };
 
-export const openUndo = (props: Props) =>
-  openDialog(`Undo ${nameOf(props.target)}`, <Undo {...props} />, 'wide undo');
+export const openUndo = (props: Props) => openDialog(`Undo ${nameOf(props.target)}`, <Undo {...props} />, 'wide undo');

@@ -26,13 +26,22 @@ const callOf = ({ txId, selection }: Target, suffix: string, onConflict: OnConfl
 };
 export const undoStatement = (target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers) =>
   callOf(target, '', onConflict, afterTriggers);
-export const previewStatement = (target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers) => callOf(target, '.preview', onConflict, afterTriggers);
+export const previewStatement = (target: Target, onConflict: OnConflict, afterTriggers?: AfterTriggers) =>
+  callOf(target, '.preview', onConflict, afterTriggers);
 
-// Maps each undone commit to the commit that undid it. An undo that was itself undone does not count.
-export const standingUndos = (newestFirst: { txId: number; undoneTxId: number }[]): Map<number, number> => {
-  const undoneBy = new Map<number, number>();
-  for (const { txId, undoneTxId } of newestFirst) {
-    if (!undoneBy.has(txId) && !undoneBy.has(undoneTxId)) undoneBy.set(undoneTxId, txId);
+export interface Undo {
+  txId: number;
+  undoneTxId: number;
+  inPart: boolean; // some changes of the undone commit have stayed
+}
+
+// Maps each undone commit to its newest undo. An undo that was itself undone as a whole does not count.
+export const standingUndos = (newestFirst: Undo[]): Map<number, Undo> => {
+  const undos = new Map<number, Undo>();
+  for (const undo of newestFirst) {
+    const reversal = undos.get(undo.txId);
+    if (undos.has(undo.undoneTxId) || (reversal && !reversal.inPart)) continue;
+    undos.set(undo.undoneTxId, { ...undo, inPart: undo.inPart || !!reversal });
   }
-  return undoneBy;
+  return undos;
 };

@@ -5,7 +5,7 @@ import { connections } from '../app/session';
 import { Cypher } from '../cypher/highlight';
 import { database as chosen, refreshDatabase } from '../database/state';
 import { readWindow } from '../history/source';
-import { run, text } from '../query/run';
+import { editAndRun } from '../query/run';
 import { Button } from '../ui/controls';
 import { useLoaded } from '../ui/load';
 import { closeDialog, openDialog } from '../ui/overlay';
@@ -33,8 +33,7 @@ const askBeforeLeaving = (event: Event) => event.preventDefault();
 const look = ({ script }: Job) => {
   closeDialog();
   go('query');
-  text.value = script.sample;
-  void run();
+  void editAndRun(script.sample);
 };
 
 const UndoAdvice = ({ database, tag }: { database: string; tag: Tag }) => {

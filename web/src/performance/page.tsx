@@ -3,12 +3,13 @@ import { useState } from 'preact/hooks';
 import { mayChange } from '../app/rights';
 import { connections, session } from '../app/session';
 import { system } from '../bolt/connections';
-import { isForbidden, readFailure, type Failure } from '../bolt/errors';
+import { isForbidden, type Failure } from '../bolt/errors';
 import { cluster } from '../cluster/state';
 import { Cypher } from '../cypher/highlight';
 import { NoGraphPage } from '../database/banner';
 import { presentOf } from '../database/name';
 import { database as chosen, trouble } from '../database/state';
+import { useAction } from '../ui/act';
 import { Action } from '../ui/action';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
@@ -26,21 +27,13 @@ interface Place {
 }
 
 const Advised = ({ advice, database, refresh }: Place & { advice: Advice }) => {
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const create = async () => {
-    if (busy) return;
-    setBusy(true);
-    setProblem('');
-    try {
+  const { busy, problem, start } = useAction();
+  const create = () =>
+    start(advice.statement, async () => {
       await connections().write(database, advice.statement);
       toast('The index was created. Schema shows when it is ready.');
       refresh();
-    } catch (error) {
-      setProblem(readFailure(error).message);
-      setBusy(false);
-    }
-  };
+    });
   const { queries } = advice;
   return (
     <li>

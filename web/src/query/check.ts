@@ -1,11 +1,13 @@
 // Errors under the text: the server explains the statement after a pause in typing. Nothing is run.
-import { effect, signal } from '@preact/signals';
-import { connections, session } from '../app/session';
+import { effect } from '@preact/signals';
+import { connections, session, userSignal } from '../app/session';
+import { explainPrefix } from '../bolt/connections';
 import { noticesOf, readFailure, type Failure } from '../bolt/errors';
 import { inScript, isCommand, split } from '../cypher/script';
 import { database } from '../database/state';
+import { text } from './draft';
 import { parameterValues } from './parameters';
-import { phase, text } from './run';
+import { phase } from './run';
 
 export interface Finding {
   failure: Failure;
@@ -13,7 +15,7 @@ export interface Finding {
   length: number;
   grave: boolean;
 }
-export const finding = signal<Finding | null>(null);
+export const finding = userSignal<Finding | null>(null);
 
 const pause = 500;
 const mostChecked = 20; // statements of a script
@@ -28,7 +30,7 @@ const explain = async (statement: string): Promise<Finding | null> => {
     const summary = await connections().explain(database.peek(), statement, parameterValues(statement));
     const [notice] = noticesOf(summary);
     if (notice?.offset === undefined) return null;
-    return found(statement, notice, notice.offset - explained(statement), false);
+    return found(statement, notice, notice.offset - explainPrefix.length, false);
   } catch (error) {
     const failure = readFailure(error);
     if (failure.offset === undefined) return null; // not about the text
@@ -49,10 +51,6 @@ const check = async (script: string): Promise<Finding | null> => {
   }
   return null;
 };
-
-// Notices count "EXPLAIN ", which the page puts before the statement when it is not there.
-const explained = (statement: string) =>
-  'EXPLAIN '.length - (/^\s*(EXPLAIN|PROFILE)\s+/i.exec(statement)?.[0].length ?? 0);
 
 const found = (statement: string, failure: Failure, offset: number, grave: boolean): Finding => ({
   failure,

@@ -17,7 +17,7 @@ import { toast } from '../ui/overlay';
 import { number } from '../ui/text';
 import { captionOf } from './cell';
 import { Properties } from './property';
-import type { Result } from './run';
+import type { Result } from './result';
 
 const mostNeighbours = 30; // listed for each type
 

@@ -5,7 +5,8 @@ import { IconButton } from '../ui/controls';
 import { plural } from '../ui/text';
 import { changesOf } from './changes';
 import { kept } from './kept';
-import { phase, progress, result, revisit, type Run } from './run';
+import type { Run } from './result';
+import { phase, progress, result, revisit } from './run';
 
 const isShown = ({ results }: Run): boolean =>
   /idle|running/.test(phase.value.name) && results.some(({ rows }) => rows === result.value?.rows);

@@ -28,9 +28,10 @@ import { tokenize, unquoted } from '../cypher/tokens';
 import { colourOf, looks } from '../schema/look';
 import { names } from '../schema/names';
 import { finding, type Finding } from './check';
+import { replaceText, selection, text } from './draft';
 import { editorTheme } from './editor-theme';
 import { history } from './history';
-import { phase, runEditor, selection, stop, text } from './run';
+import { phase, runEditor, stop } from './run';
 
 const mostColoured = 200_000; // characters; larger texts stay plain
 const repaint = StateEffect.define<null>();
@@ -88,12 +89,12 @@ const source = (context: CompletionContext) => {
 
 // Alt and the arrow keys browse the history; the typed text is restored at the end.
 const earlier = () => {
-  let at = -1;
-  let typed = '';
+  let texts: string[] = [];
+  let at = 0;
   return (step: number) => () => {
-    if (at === -1) typed = text.value;
-    at = Math.max(-1, Math.min(history.value.length - 1, at + step));
-    text.value = at === -1 ? typed : history.value[at].text;
+    if (text.value !== texts[at]) [texts, at] = [[text.value, ...history.value.map((entry) => entry.text)], 0];
+    at = Math.max(0, Math.min(texts.length - 1, at + step));
+    replaceText(texts[at]);
     return true;
   };
 };
@@ -118,7 +119,7 @@ const keys = () => {
         run: (view) => {
           if (completionStatus(view.state)) return false;
           if (phase.value.name === 'running') {
-            void stop();
+            stop();
             return true;
           }
           view.contentDOM.blur();

@@ -1,10 +1,13 @@
 // Example queries for a new user. Only queries that return data in the current database are offered.
+import { isGranted, mayChange } from '../app/rights';
 import { system } from '../bolt/connections';
+import { presentOf } from '../database/name';
 import { database } from '../database/state';
 import { names, nodeCount } from '../schema/names';
 import { appleTree, tour } from './apple-tree';
+import { replaceText } from './draft';
 import { typeParameter } from './parameters';
-import { run, text } from './run';
+import { run } from './run';
 import { shop, shopTour, type Example } from './shop';
 
 const connected: Example[] = [
@@ -36,8 +39,14 @@ const general: Example[] = [
     view: 'table',
     text: 'MATCH (n)\nRETURN labels(n) AS labels, count(*) AS nodes\nORDER BY nodes DESC',
   },
-  { title: 'What is indexed', note: 'Indexes with their state', view: 'table', text: 'SHOW INDEXES' },
 ];
+
+const indexes: Example = {
+  title: 'What is indexed',
+  note: 'Indexes with their state',
+  view: 'table',
+  text: 'SHOW INDEXES',
+};
 
 const administration: Example[] = [
   { title: 'Databases', note: 'With their state', view: 'table', text: 'SHOW DATABASES' },
@@ -47,22 +56,26 @@ const administration: Example[] = [
 export const examples = (): Example[] => {
   if (database.value === system) return administration;
   const { labels, types } = names.value;
-  if (nodeCount.value === 0)
+  if (nodeCount.value === 0 && mayChange('create', database.value))
     return [
-      { title: 'Load the shop', note: 'The graph of the manual', view: 'table', text: shop },
-      { title: 'Load the apple tree', note: 'Another small graph', view: 'table', text: appleTree() },
+      { title: 'Load the shop', note: 'The graph of the manual', view: 'table', text: shop, writes: true },
+      { title: 'Load the apple tree', note: 'Another small graph', view: 'table', text: appleTree(), writes: true },
     ];
   if (labels.get('Product') && types.get('INCLUDES') && types.get('PLACED') && types.get('REFERRED')) return shopTour;
   if (labels.get('Apple') && labels.get('Rootstock') && types.get('PARENT_OF')) return tour;
-  return [...types.values()].some((count) => count > 0) ? [...connected, ...general] : general;
+  return [
+    ...([...types.values()].some((count) => count > 0) ? connected : []),
+    ...general,
+    ...(isGranted('showIndex', presentOf(database.value)) ? [indexes] : []),
+  ];
 };
 
 export const editExample = (example: Example) => {
-  text.value = example.text;
+  replaceText(example.text);
   for (const [name, value] of Object.entries(example.inputs ?? {})) typeParameter(name, value);
 };
 
 export const runExample = (example: Example, where?: string) => {
   editExample(example);
-  void run(example.text, { show: example.view, where });
+  void run(example.text, { show: example.view, where, isAnnounced: example.writes });
 };

@@ -1,7 +1,7 @@
 // A result as a file. Made here: nothing is sent anywhere.
 import { toExportedJson, toText } from '../bolt/values';
 import { rowOf } from './json';
-import type { Result } from './run';
+import type { Result } from './result';
 
 const slice = 5000; // rows for each part, so that no single string holds a million of them
 

@@ -6,7 +6,9 @@ import { database } from '../database/state';
 import { Button } from '../ui/controls';
 import { Icon } from '../ui/icons';
 import { lengthOfName } from './check';
-import { correct, run, text, type Placed } from './run';
+import { correct, hasGoneOn, text } from './draft';
+import type { Placed } from './result';
+import { run } from './run';
 
 const Place = ({
   statement,
@@ -66,9 +68,11 @@ interface Props extends Placed {
 
 export const FailureView = ({ script, range, where, failure, wrote, part }: Props) => {
   const { line, column = 1, offset = 0, wrong, suggestion } = failure;
+  // What the user has typed since stays in the editor, and runs only when the user says so.
+  const isEdited = !!wrong && hasGoneOn(script, offset, wrong);
   const fix = () => {
-    const mended = correct({ script, range }, offset, wrong!, suggestion!);
-    void run(text.value, { range: mended, first: part, where });
+    const mended = correct(isEdited ? { script: text.value } : { script, range }, offset, wrong!, suggestion!);
+    if (!isEdited) void run(text.value, { range: mended, first: part, where, isAnnounced: true });
   };
   return (
     <div class="failure" role="alert">
@@ -88,7 +92,7 @@ export const FailureView = ({ script, range, where, failure, wrote, part }: Prop
       <div class="row">
         {suggestion && wrong && (
           <Button class="primary" onClick={fix}>
-            Use “{suggestion}” and run{inOther(where)}
+            Use “{suggestion}”{!isEdited && ` and run${inOther(where)}`}
           </Button>
         )}
         <span class="note">

@@ -8,6 +8,7 @@ import { isPast } from '../database/name';
 import { database, trouble } from '../database/state';
 import { chooseFile } from '../import/open';
 import { counted, nodeCount } from '../schema/names';
+import { act } from '../ui/act';
 import { Button } from '../ui/controls';
 import { plural } from '../ui/text';
 import { oneLine } from '../cypher/tokens';
@@ -16,11 +17,12 @@ import { examples, runExample } from './examples';
 import { phase, run } from './run';
 import { shop, shopTour, type Example } from './shop';
 
-const load = async (statement: string, [first]: Example[]) => {
-  const where = database.value;
-  await run(statement);
-  if (phase.value.name === 'idle') runExample(first, where); // else there is an error to be seen
-};
+const load = (statement: string, [first]: Example[]) =>
+  act('load a sample', async () => {
+    const where = database.value;
+    await run(statement, { isAnnounced: true });
+    if (phase.value.name === 'idle') runExample(first, where); // else there is an error to be seen
+  });
 
 const Tour = ({ list, disabled }: { list: Example[]; disabled: boolean }) => (
   <ol class="tour">

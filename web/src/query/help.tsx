@@ -3,8 +3,9 @@ import { WithManualLinks } from '../app/manual';
 import { Cypher } from '../cypher/highlight';
 import { Button } from '../ui/controls';
 import type { HelpEntry } from './commands';
+import { replaceText } from './draft';
 import { focusEditor } from './editor';
-import { run, text } from './run';
+import { run } from './run';
 
 // The server's texts mark code with backticks.
 const Prose = ({ words }: { words: string }) => (
@@ -43,7 +44,7 @@ const KeyTable = ({ argument, entry }: { argument: string; entry: HelpEntry }) =
 );
 
 const edit = (statement: string) => {
-  text.value = statement;
+  replaceText(statement);
   focusEditor();
 };
 

@@ -1,14 +1,15 @@
 // Statements that were run and statements that were saved, in this browser. Each user has lists of their own.
-import { effect, signal } from '@preact/signals';
-import { session } from '../app/session';
-import { discard, load, store } from '../app/storage';
-import { isSecret } from '../cypher/tokens';
+import { effect } from '@preact/signals';
+import { session, userSignal } from '../app/session';
+import { discard, load, onStoredElsewhere, store } from '../app/storage';
+import { isSecret, mayQuoteSecret, withoutPasswords } from '../cypher/secrets';
 
 export interface Entry {
   text: string;
   at: number;
   ms?: number;
   failed?: boolean;
+  isDraft?: boolean; // it was typed, but not run
 }
 export interface Saved {
   title: string;
@@ -16,36 +17,62 @@ export interface Saved {
 }
 
 const most = 200;
-export const history = signal<Entry[]>([]);
-export const saved = signal<Saved[]>([]);
+export const history = userSignal<Entry[]>([]);
+export const saved = userSignal<Saved[]>([]);
 
 const keyOf = (list: string) => `${list}.${session.peek()?.user}`;
 
+// Every change begins with this, because another tab may have changed the lists.
+const reload = () => {
+  if (!session.peek()) return;
+  history.value = load(keyOf('history'), history.peek());
+  saved.value = load(keyOf('saved'), saved.peek());
+};
+onStoredElsewhere(reload);
+
 effect(() => {
   if (!session.value) return;
-  history.value = load(keyOf('history'), []);
   // Lists without a user may still be in the browser. The saved statements go to whoever signs in first.
-  saved.value = load(keyOf('saved'), load('saved', []));
-  store(keyOf('saved'), saved.peek());
+  const stored = load<Saved[]>(keyOf('saved'), load('saved', []));
+  saved.value = stored.map(({ title, text }) => ({ title: withoutPasswords(title), text: withoutPasswords(text) }));
+  if (store(keyOf('saved'), saved.peek())) discard('saved');
   discard('history');
-  discard('saved');
+  reload();
 });
 
-export const remember = (entry: Entry) => {
+export const remember = (entry: Entry): void => {
   if (isSecret(entry.text)) return;
-  history.value = [entry, ...history.value.filter((old) => old.text !== entry.text)].slice(0, most);
-  store(keyOf('history'), history.value);
+  reload();
+  history.value = [entry, ...history.peek().filter((old) => old.text !== entry.text)].slice(0, most);
+  store(keyOf('history'), history.peek());
 };
 
-export const save = (query: Saved) => {
-  saved.value = [query, ...saved.value.filter((old) => old.title !== query.title)];
+// Replaces no other query: a title that is taken gets a number. Returns the title, or throws if nothing was saved.
+export const save = ({ title: wanted, text }: Saved): string => {
+  if (mayQuoteSecret(text) || mayQuoteSecret(wanted))
+    throw new Error(
+      'This query may hold a password, which is never stored. Replace its strings with parameters such as $password, ' +
+        'and remove its comments.',
+    );
+  reload();
+  let title = wanted;
+  for (let n = 2; saved.value.some((old) => old.title === title && old.text !== text); n++) title = `${wanted} (${n})`;
+  const all = [{ title, text }, ...saved.value.filter((old) => old.title !== title)];
+  if (!store(keyOf('saved'), all))
+    throw new Error(
+      'The browser’s storage is full or switched off. Clear the list Recent, or copy the query to a file.',
+    );
+  saved.value = all;
+  return title;
+};
+
+export const forget = ({ title, text }: Saved): void => {
+  reload();
+  saved.value = saved.value.filter((old) => old.title !== title || old.text !== text);
   store(keyOf('saved'), saved.value);
 };
-export const forget = (title: string) => {
-  saved.value = saved.value.filter((old) => old.title !== title);
-  store(keyOf('saved'), saved.value);
-};
-export const clearHistory = () => {
+
+export const clearHistory = (): void => {
   history.value = [];
   store(keyOf('history'), []);
 };

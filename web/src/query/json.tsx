@@ -1,7 +1,7 @@
 // The result as JSON, a row at a time; rows differ in height and are measured when they scroll into view.
 import { toJsonText } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
-import type { Result } from './run';
+import type { Result } from './result';
 
 export const rowOf = ({ columns, rows }: Result, index: number): object =>
   Object.fromEntries(columns.map((name, i) => [name, rows[index][i]]));

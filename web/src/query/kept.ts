@@ -1,13 +1,13 @@
 // The results of earlier runs, newest first. They live in the page's memory only.
-import { signal } from '@preact/signals';
+import { userSignal } from '../app/session';
 import { isCommand } from '../cypher/script';
-import { isSecret } from '../cypher/tokens';
-import type { Run } from './run';
+import { isSecret } from '../cypher/secrets';
+import type { Run } from './result';
 
 const mostRuns = 20;
 const mostRows = 1_000_000; // the limit for all runs together; the newest run is always kept
 
-export const kept = signal<Run[]>([]);
+export const kept = userSignal<Run[]>([]);
 
 // `run` replaces its own earlier state, in which fewer statements were done.
 export const keep = (run: Run): void => {

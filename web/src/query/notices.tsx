@@ -1,13 +1,18 @@
 // The server's remarks on names that a statement uses and the database does not have.
 import { noticesOf, type Failure } from '../bolt/errors';
+import { correct, hasGoneOn, text } from './draft';
 import { inOther, Sentence } from './failure';
-import { correct, progress, run, text, type Result } from './run';
+import type { Result } from './result';
+import { progress, run } from './run';
 
 export const Notices = ({ shown }: { shown: Result }) => {
   // Rerun only a single read. Any other rerun could write twice.
-  const again = !shown.wrote && progress.value.total === 1;
-  const fix = ({ offset = 0, wrong, suggestion }: Failure) => {
-    const range = correct(shown, shown.from + offset, wrong!, suggestion!);
+  const isEdited = ({ offset = 0, wrong }: Failure) => hasGoneOn(shown.script, shown.from + offset, wrong!);
+  const runsAgain = (notice: Failure) => !shown.wrote && progress.value.total === 1 && !isEdited(notice);
+  const fix = (notice: Failure) => {
+    const { offset = 0, wrong, suggestion } = notice;
+    const again = runsAgain(notice);
+    const range = correct(isEdited(notice) ? { script: text.value } : shown, shown.from + offset, wrong!, suggestion!);
     if (again) void run(text.value, { range, where: shown.database });
   };
   return (
@@ -19,7 +24,7 @@ export const Notices = ({ shown }: { shown: Result }) => {
           </span>
           {notice.suggestion && (
             <button type="button" class="btn quiet" onClick={() => fix(notice)}>
-              Use “{notice.suggestion}”{again && ` and run${inOther(shown.database)}`}
+              Use “{notice.suggestion}”{runsAgain(notice) && ` and run${inOther(shown.database)}`}
             </button>
           )}
         </p>

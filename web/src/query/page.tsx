@@ -1,12 +1,13 @@
 // The query page: editor above, result below, lists at the side.
-import { useEffect, useReducer } from 'preact/hooks';
+import { useEffect, useErrorBoundary, useReducer } from 'preact/hooks';
 import { isGranted, mayChange } from '../app/rights';
-import { go, linkTo, route } from '../app/routes';
+import { forgetLink, go, linkTo, route } from '../app/routes';
 import { connections } from '../app/session';
 import { noticesOf } from '../bolt/errors';
 import { nameOfMember } from '../cluster/state';
 import { isCommand } from '../cypher/script';
-import { isSecret, parametersOf } from '../cypher/tokens';
+import { isSecret } from '../cypher/secrets';
+import { parametersOf } from '../cypher/tokens';
 import { tell } from '../database/banner';
 import { chooseDatabase, database } from '../database/state';
 import { openFinder } from '../graph/finder';
@@ -22,6 +23,7 @@ import { changesOf } from './changes';
 import { finding, watchText } from './check';
 import { Details } from './details';
 import { DetailsSlot } from './details-slot';
+import { correct, replaceText, selection, text } from './draft';
 import { Earlier } from './earlier';
 import { Editor } from './editor';
 import { download, toCsv, toJsonParts } from './export';
@@ -34,22 +36,8 @@ import { Notices } from './notices';
 import { parameterOf, typeParameter } from './parameters';
 import { Plan } from './plan';
 import { Progress } from './progress';
-import {
-  arrived,
-  correct,
-  mostRows,
-  phase,
-  result,
-  run,
-  runEditor,
-  selection,
-  stop,
-  text,
-  view,
-  type Result,
-  type Placed,
-  type View,
-} from './run';
+import type { Placed, Result, View } from './result';
+import { arrived, mostRows, phase, progress, result, run, runEditor, stop, view } from './run';
 import { saveQuery, Side, sideOpen, toggleSide } from './side';
 import { Table } from './table';
 
@@ -134,15 +122,15 @@ const EditorSection = () => {
           <Keys>{`${modifier} ↵`}</Keys> runs
         </span>
         <div class="run">
-          {running ? (
+          {running && (
             <Button icon="stop" onClick={stop}>
               Stop
             </Button>
-          ) : (
-            <Button icon="play" class="primary" onClick={runEditor}>
-              {selection.value ? 'Run selection' : 'Run'}
-            </Button>
           )}
+          {/* Run stays in its place, so that a second press is a repetition, and no Stop. */}
+          <Button icon="play" class="primary" onClick={runEditor}>
+            {selection.value ? 'Run selection' : 'Run'}
+          </Button>
         </div>
       </div>
       <Earlier />
@@ -202,7 +190,7 @@ const exports = (event: Event, shown: Result) => {
     if (blob) download('graph.png', [blob], 'image/png');
   };
   const copy = () =>
-    navigator.clipboard?.writeText(linkTo(shown.text)).then(
+    navigator.clipboard?.writeText(linkTo(shown.text, shown.database)).then(
       () => toast('Link copied'),
       () => toast('The browser does not allow copying here'),
     );
@@ -234,7 +222,7 @@ const openHistory = (event: Event, name: string) => {
   chooseDatabase(connections(), name).then(() => go('history'), tell);
 };
 
-const Body = ({ shown }: { shown: Result }) => {
+const Content = ({ shown }: { shown: Result }) => {
   const count = arrived.value;
   if (view.value === 'plan' && !isCommand(shown)) return <Plan result={shown} />;
   if (!count)
@@ -266,6 +254,18 @@ const Body = ({ shown }: { shown: Result }) => {
   // A graph is laid out once, when all of it is here.
   if (shown.ms === undefined) return <div class="graph" />;
   return <GraphView result={shown} />;
+};
+
+// A fault in one view of one result leaves the other views and the later results as they are.
+const Body = ({ shown }: { shown: Result }) => {
+  const [fault, reset] = useErrorBoundary();
+  useEffect(() => () => reset(), [shown.rows, view.value]);
+  if (!fault) return <Content shown={shown} />;
+  return (
+    <div class="waiting" role="alert">
+      <p>This view cannot show the result: {String(fault)}. Try another view.</p>
+    </div>
+  );
 };
 
 export const chooseView = (next: View) => {
@@ -316,15 +316,24 @@ const Waiting = ({ since }: { since: number }) => {
   );
 };
 
-const Stopped = ({ script, range, where }: Placed) => (
-  <div class="waiting">
-    <h2>Stopped</h2>
-    <p>The server has been told to end the statement. What it had not committed is undone.</p>
-    <Button icon="play" onClick={() => run(script, { range, where })}>
-      Run it again{inOther(where)}
-    </Button>
-  </div>
-);
+const Stopped = ({ script, range, where, part, outcome }: Placed & { part: number; outcome?: string }) => {
+  const { total } = progress.value;
+  return (
+    <div class="waiting">
+      <h2>Stopped</h2>
+      <p role="status">
+        {total > 1 && `${number(part)} of ${plural(total, 'statement')} took effect. About the one that was stopped: `}
+        {outcome ?? 'The server has been told to end it. Its answer will tell what was committed.'}
+      </p>
+      {outcome && part < total && (
+        <Button icon="play" onClick={() => run(script, { range, where, first: part, isAnnounced: true })}>
+          {part ? `Run from statement ${part + 1}` : 'Run it again'}
+          {inOther(where)}
+        </Button>
+      )}
+    </div>
+  );
+};
 
 const Outcome = () => {
   const state = phase.value;
@@ -338,8 +347,13 @@ const Outcome = () => {
 export const QueryPage = () => {
   useEffect(watchText, []);
   useEffect(() => {
-    if (route.value.text) text.value = route.value.text;
-  }, [route.value.text]);
+    const link = route.value;
+    if (!link.text) return;
+    forgetLink();
+    // The statement appears only in its own database, so that it is not run in another one by mistake.
+    const chosen = link.database ? chooseDatabase(connections(), link.database) : Promise.resolve();
+    chosen.then(() => replaceText(link.text!), tell);
+  }, [route.value]);
   // The last result, faded, while the next one has nothing to show yet.
   const stale = phase.value.name === 'running' && result.value?.ms !== undefined;
   const first = !result.value && phase.value.name === 'idle' && !history.value.length && !nodeCount.value; // nothing to list yet

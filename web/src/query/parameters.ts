@@ -1,5 +1,5 @@
 // The values of $names: typed into their fields, or computed by :param.
-import { signal } from '@preact/signals';
+import { userSignal } from '../app/session';
 import type { Parameters } from '../bolt/connections';
 import { CommandError } from '../bolt/errors';
 import { fromInput, toText, Unstorable } from '../bolt/values';
@@ -10,13 +10,15 @@ interface Parameter {
   value: unknown;
 }
 
-export const parameters = signal<ReadonlyMap<string, Parameter>>(new Map());
+export const parameters = userSignal<ReadonlyMap<string, Parameter>>(new Map());
 
 const set = (name: string, parameter: Parameter) => {
   parameters.value = new Map(parameters.value).set(name, parameter);
 };
 export const typeParameter = (name: string, text: string) => set(name, { text, value: fromInput(text) });
 export const assignParameter = (name: string, value: unknown) => set(name, { text: toText(value), value });
+
+export const typedParameters = (): string[] => [...parameters.value].map(([name, { text }]) => `${name} ${text}`);
 
 export const parameterOf = (name: string): Parameter => parameters.value.get(name) ?? { text: '', value: '' };
 

@@ -1,12 +1,13 @@
 // The plan: explained when viewed, profiled on request.
-import type { Plan as Tree, ProfiledPlan } from 'neo4j-driver-lite';
-import { useEffect, useState } from 'preact/hooks';
 import { connections } from '../app/session';
-import { readFailure } from '../bolt/errors';
+import { withoutMode } from '../cypher/script';
 import { Button } from '../ui/controls';
+import { useLoaded } from '../ui/load';
 import { number, plural } from '../ui/text';
+import { mayWrite } from './effects';
 import { stepsOf, type Step } from './plan-steps';
-import { run, type Result } from './run';
+import type { Result } from './result';
+import { run } from './run';
 
 const x = (lane: number) => 8 + lane * 18;
 const half = { upper: ['0', '50%'], lower: ['50%', '100%'], whole: ['0', '100%'] };
@@ -60,23 +61,16 @@ export const Steps = ({ steps }: { steps: Step[] }) => {
   );
 };
 
-const bare = (text: string) => text.replace(/^\s*(EXPLAIN|PROFILE)\s+/i, '');
-
-export const Plan = ({ result }: { result: Result }) => {
-  const own = result.summary?.profile || result.summary?.plan || null;
-  const [plan, setPlan] = useState<Tree | ProfiledPlan | null>(own || null);
-  const [problem, setProblem] = useState('');
-  useEffect(() => {
-    setPlan(own || null);
-    if (own) return;
-    connections()
-      .explain(result.database, result.text, result.parameters)
-      .then(
-        (summary) =>
-          summary.plan ? setPlan(summary.plan) : setProblem('This statement has no plan: it is a command.'),
-        (error) => setProblem(readFailure(error).message),
-      );
-  }, [result.text, result.database, own]);
+const Explained = ({ result }: { result: Result }) => {
+  const { database, text, parameters, summary: own } = result;
+  const hasPlan = !!(own?.profile || own?.plan);
+  const { value, failure } = useLoaded(
+    async () => (hasPlan ? undefined : connections().explain(database, text, parameters)),
+    [hasPlan],
+  );
+  const summary = hasPlan ? own : value;
+  const plan = summary?.profile || summary?.plan;
+  const problem = failure?.message ?? (summary && 'This statement has no plan: it is a command.');
   if (!plan)
     return (
       <div class="plan scroll">
@@ -97,8 +91,8 @@ export const Plan = ({ result }: { result: Result }) => {
           {'Corrected' in plan.arguments && ' An earlier plan did far more work than expected, and was replaced.'}
         </p>
         {!measured && (
-          <Button onClick={() => run(`PROFILE ${bare(result.text)}`, { show: 'plan', where: result.database })}>
-            {result.wrote ? 'Run again and measure' : 'Measure it'}
+          <Button onClick={() => run(`PROFILE ${withoutMode(text).trim()}`, { show: 'plan', where: database })}>
+            {mayWrite(summary) ? 'Run and measure…' : 'Measure it'}
           </Button>
         )}
       </div>
@@ -106,3 +100,7 @@ export const Plan = ({ result }: { result: Result }) => {
     </div>
   );
 };
+
+export const Plan = ({ result }: { result: Result }) => (
+  <Explained key={`${result.database} ${result.text}`} result={result} />
+);

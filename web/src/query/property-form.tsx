@@ -1,14 +1,14 @@
 // The form that shows and runs one change of a node's or a relationship's properties.
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { connections } from '../app/session';
-import { readFailure } from '../bolt/errors';
 import { isNode, toJsonText, type Node, type Relationship } from '../bolt/values';
 import { Cypher } from '../cypher/highlight';
 import { showEdit } from '../graph/explore';
 import { homeOf } from '../graph/homes';
+import { useAction } from '../ui/act';
 import { Button } from '../ui/controls';
-import type { Result } from './run';
+import type { Result } from './result';
 
 export interface Target {
   result: Result;
@@ -29,8 +29,7 @@ interface Props extends Target {
 
 export const PropertyForm = (props: Props) => {
   const { result, entity, condition, change, parameters, incomplete, invalid, act, danger, close, children } = props;
-  const [failure, setFailure] = useState('');
-  const [busy, setBusy] = useState(false);
+  const { busy, problem: failure, start } = useAction();
   const form = useRef<HTMLFormElement>(null);
   const pattern = isNode(entity) ? '(e)' : '()-[e]->()';
   const statement = `MATCH ${pattern} WHERE elementId(e) = $id\n  AND ${condition}\n${change} RETURN e`;
@@ -47,25 +46,21 @@ export const PropertyForm = (props: Props) => {
   }, []);
   useLayoutEffect(() => void form.current!.scrollIntoView({ block: 'nearest' }), [problem, statement, comment]);
 
-  const save = async (event: Event) => {
+  const save = (event: Event) => {
     event.preventDefault();
     if (disabled) return;
-    setBusy(true);
-    try {
+    start(`${entity.elementId} ${statement} ${toJsonText(parameters)}`, async () => {
       const home = homeOf(result.homes, entity.elementId)!;
       const [row] = await connections().write(home, statement, { id: entity.elementId, ...parameters });
       if (!row)
         throw new Error('Nothing was saved, because the data was changed or deleted meanwhile. Run the query again.');
       await showEdit(result, row.e as Node | Relationship);
       close();
-    } catch (error) {
-      setFailure(readFailure(error).message);
-      setBusy(false);
-    }
+    });
   };
   const onKey = (event: KeyboardEvent) => {
     const inText = event.target instanceof HTMLTextAreaElement;
-    if (event.key === 'Enter' && inText && !event.shiftKey && !event.isComposing) void save(event);
+    if (event.key === 'Enter' && inText && !event.shiftKey && !event.isComposing) save(event);
     if (event.key === 'Escape') {
       event.stopPropagation();
       close();

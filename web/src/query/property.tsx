@@ -1,7 +1,7 @@
 // The properties in the details panel, which can be edited, added and removed. An edit keeps the value's type.
 import { useState } from 'preact/hooks';
 import { mayChange } from '../app/rights';
-import { toDisplayText, toShownText, toText } from '../bolt/values';
+import { fromInput, toDisplayText, toShownText, toText, Unstorable } from '../bolt/values';
 import { quoted } from '../cypher/tokens';
 import { isPast } from '../database/name';
 import { homeOf, isVirtual } from '../graph/homes';
@@ -15,6 +15,11 @@ type FormProps = Target & { close: () => void };
 const assignment = (name: string, { convert }: ValueType) =>
   `SET e.${quoted(name)} = ${convert ? `${convert}($new)` : '$new'}`;
 
+const refusalOf = (text: string, { expected }: ValueType): string => {
+  const typed = fromInput(text);
+  return typed instanceof Unstorable ? typed.reason : `The value must be ${expected}.`;
+};
+
 const EditForm = ({ name, type, ...form }: FormProps & { name: string; type: ValueType }) => {
   const old: unknown = form.entity.properties[name];
   const [text, setText] = useState(toText(old));
@@ -26,7 +31,7 @@ const EditForm = ({ name, type, ...form }: FormProps & { name: string; type: Val
       condition={`e.${quoted(name)} = $old`}
       change={assignment(name, type)}
       parameters={{ old, new: value }}
-      invalid={value === undefined && `The value must be ${type.expected}.`}
+      invalid={value === undefined && refusalOf(text, type)}
     >
       <textarea aria-label={`New value of ${name}`} value={text} onInput={(e) => setText(e.currentTarget.value)} />
     </PropertyForm>
@@ -62,7 +67,7 @@ const AddForm = (form: FormProps) => {
       change={assignment(name, type)}
       parameters={{ new: value }}
       incomplete={!name || value === undefined}
-      invalid={taken || (text !== '' && value === undefined && `The value must be ${type.expected}.`)}
+      invalid={taken || (text !== '' && value === undefined && refusalOf(text, type))}
     >
       <input
         aria-label="Key of the new property"

@@ -1,77 +1,52 @@
 // Runs the statements in the editor. The last result stays until the next one has something to show.
-import { batch, effect, signal } from '@preact/signals';
+import { batch, effect } from '@preact/signals';
 import type { ResultSummary } from 'neo4j-driver-lite';
-import { connections, session } from '../app/session';
-import type { Mode, Parameters, Receiver, Stream } from '../bolt/connections';
-import { leaderIn, readFailure, type Failure } from '../bolt/errors';
-import { inScript, isCommand, replaceAt, split, type Part, type Range } from '../cypher/script';
+import { connections, onSignOut, session, userSignal } from '../app/session';
+import type { Mode, Receiver, Stream } from '../bolt/connections';
+import { consequenceOf, leaderIn, readFailure, type Failure } from '../bolt/errors';
+import { inScript, isCommand, isExplained, split, type Part, type Range } from '../cypher/script';
 import { isPast } from '../database/name';
 import { checkDatabase, database, refreshDatabase, resolve } from '../database/state';
 import { GraphData } from '../graph/data';
-import { readHomes, type Homes } from '../graph/homes';
+import { readHomes } from '../graph/homes';
+import { act } from '../ui/act';
 import { say } from '../ui/overlay';
 import { plural } from '../ui/text';
-import { runCommand, type HelpEntry } from './commands';
+import { runCommand } from './commands';
+import { askConsent } from './consent';
+import { markAsRun, replaceText, selection, text } from './draft';
+import { mayWrite } from './effects';
 import { remember } from './history';
 import { keep, kept } from './kept';
-import { parameterValues } from './parameters';
+import { parameterValues, typedParameters } from './parameters';
+import type { Placed, Result, Run, Script, View } from './result';
 
 export const mostRows = 1_000_000; // held in memory; the rest is not read
 const mostResults = 100; // of a script, the last ones
 
-export type View = 'graph' | 'table' | 'json' | 'plan';
-export interface Script {
-  script: string; // the editor's text
-  range?: Range; // the part of it that was selected: nothing else runs
-}
-// With the database in which a repetition has to start, whichever one is chosen by then.
-export interface Placed extends Script {
-  where: string;
-}
-export interface Result extends Part, Script {
-  database: string; // that it was sent to
-  source: string; // the graph that it wrote, or else the one that it read, with its moment; '' if it read several
-  homes: Homes;
-  edited?: boolean; // a property has been changed since the run
-  parameters: Parameters;
-  columns: string[];
-  rows: unknown[][];
-  graph: GraphData;
-  address: string;
-  wrote: boolean;
-  cut: boolean; // there were more than mostRows
-  ms?: number; // set at the end
-  summary?: ResultSummary;
-  help?: HelpEntry[]; // the answer to `:help NAME`
-  clears?: boolean; // it is that of `:clear`
-}
-export interface Run {
-  id: number;
-  total: number; // statements
-  done: number;
-  results: Result[];
-}
+// `part` is the number of the script's parts that are done.
 export type Phase =
   | { name: 'idle' }
-  | ({ name: 'running'; since: number } & Placed)
+  | ({ name: 'running'; since: number; part: number } & Placed)
   | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Placed)
-  | ({ name: 'stopped' } & Placed);
+  | ({ name: 'stopped'; part: number; outcome?: string } & Placed); // a write has no outcome until the server answers
 
-export const text = signal('');
-export const selection = signal<Range | undefined>(undefined); // in the editor; never all of its text
-export const phase = signal<Phase>({ name: 'idle' });
-export const result = signal<Result | null>(null);
-export const arrived = signal(0); // rows that the result's views know of
-export const view = signal<View>('graph');
-export const progress = signal<Run>({ id: 0, total: 0, done: 0, results: [] });
+export const phase = userSignal<Phase>({ name: 'idle' });
+export const result = userSignal<Result | null>(null);
+export const arrived = userSignal(0); // rows that the result's views know of
+export const view = userSignal<View>('graph');
+export const progress = userSignal<Run>({ id: 0, total: 0, done: 0, results: [] });
 
 let stream: Stream | null = null;
+let underWay: { next: Result; release: () => void } | undefined; // the statement that Stop would end
 const explored = new WeakMap<Result['rows'], GraphData>(); // a result's graph as the user has left it
 let current = 0; // counts runs: late results of a stopped run are ignored
 
 // Reads run on the home member, even without a quorum; it forwards writes to the leader. The planner tells them apart.
 const planOf = async ({ database, text: statement, parameters }: Result): Promise<ResultSummary | undefined> =>
-  /^(EXPLAIN|SHOW)\b/i.test(statement) ? undefined : connections().explain(database, statement, parameters);
+  isExplained(statement) || /^SHOW\b/i.test(statement)
+    ? undefined
+    : connections().explain(database, statement, parameters);
 
 const resultOf = ({ script, range }: Script, part: Part, database: string): Result => ({
   ...part,
@@ -94,76 +69,108 @@ interface Options {
   range?: Range;
   first?: number; // the parts before it have run already
   where?: string; // the database
+  isAnnounced?: boolean; // the user has typed the script, or its control says that it writes. Otherwise a write asks first.
 }
 
 // Runs a script's parts in order, until one fails. The script stays in its database when another one is chosen
 // meanwhile; only its own `:use` moves it.
-export const run = async (script = text.value, { show, range, first = 0, where = database.value }: Options = {}) => {
+export const run = (script: string, options: Options = {}): Promise<void> => {
+  const { range, first = 0, where = database.value } = options;
+  const key = JSON.stringify([where, script.slice(range?.from, range?.to), first, typedParameters()]);
+  return act(key, (release) => runParts(script, { ...options, first, where }, release));
+};
+
+// What the button and Ctrl Enter do.
+export const runEditor = () => run(text.value, { range: selection.value, isAnnounced: true });
+
+// Shows a statement of the page's own in the editor, and runs it.
+export const editAndRun = (script: string, options?: Options): Promise<void> => {
+  replaceText(script);
+  return run(script, options);
+};
+
+// Calls `release` if nothing was written, because the run may then be repeated at once.
+const runParts = async (script: string, options: Options & { first: number; where: string }, release: () => void) => {
+  const { show, range, first } = options;
   const parts = split(script, range);
   const asked = script.slice(range?.from, range?.to);
-  if (first >= parts.length || !session.value) return;
-  if (phase.value.name === 'running') await stop();
+  if (first >= parts.length || !session.value) return release();
+  stop();
+  if (!range) markAsRun(script);
   const number = ++current;
-  const since = performance.now();
-  const at = Date.now();
-  phase.value = { name: 'running', since, script, range, where };
+  const [since, at] = [performance.now(), Date.now()];
+  let { where } = options;
+  let wrote = false;
   progress.value = { ...(first ? progress.value : { id: number, results: [] }), total: parts.length, done: first };
   for (let part = first; part < parts.length && number === current; part++) {
     const next = resultOf({ script, range }, parts[part], where);
     const last = part === parts.length - 1;
+    phase.value = { name: 'running', since, part, script, range, where };
+    underWay = { next, release: () => wrote || next.wrote || release() };
     try {
-      await execute(next, number, last, show);
-      if (number !== current) break;
+      await execute(next, number, last, options);
+      if (number !== current) {
+        if (next.wrote) settleStop(number, part + 1, 'It had committed before the stop reached it.');
+        break;
+      }
       where = next.database;
-      const results = next.clears ? [] : [...progress.value.results, next].slice(-mostResults);
-      progress.value = { ...progress.value, done: part + 1, results };
-      keep(progress.value);
-      if (next.clears) [kept.value, result.value] = [[], null];
+      record(next, part);
       if (!last) continue;
       if (next.clears) phase.value = { name: 'idle' };
       else finish(next, show);
       remember({ text: asked, at, ms: performance.now() - since });
     } catch (error) {
-      if (number !== current) break;
       const failure = inScript(readFailure(error), script, next);
+      if (number !== current) {
+        if (next.wrote) settleStop(number, part, consequenceOf(failure, true));
+        break;
+      }
       phase.value = { name: 'failed', script, range, where, failure, wrote: next.wrote, part };
       say(failure.message);
       void checkDatabase();
       remember({ text: asked, at, failed: true });
       break;
+    } finally {
+      wrote ||= next.wrote;
     }
   }
+  if (!wrote) release();
   void refreshDatabase(); // also after a read, whose result may show what other clients have written
 };
 
-// What the button and Ctrl Enter do.
-export const runEditor = () => run(text.value, { range: selection.value });
+const record = (next: Result, part: number) => {
+  const results = next.clears ? [] : [...progress.value.results, next].slice(-mostResults);
+  progress.value = { ...progress.value, done: part + 1, results };
+  keep(progress.value);
+  if (next.clears) [kept.value, result.value] = [[], null];
+};
 
-// Puts a script into the editor with one name replaced. What was selected stays so, and its new range is returned.
-export const correct = ({ script, range }: Script, offset: number, wrong: string, right: string): Range | undefined => {
-  const { from, to } = range ?? { from: 0, to: script.length };
-  const mended = replaceAt(script.slice(from, to), Math.max(0, offset - from), wrong, right);
-  const moved = range && { from, to: from + mended.length };
-  text.value = script.slice(0, from) + mended + script.slice(to);
-  selection.value = moved;
-  return moved;
+// A write may commit while the stop is on its way, so only the server's answer tells where the run can go on.
+const settleStop = (number: number, part: number, outcome: string) => {
+  if (current !== number + 1 || phase.value.name !== 'stopped') return;
+  phase.value = { ...phase.value, part, outcome };
+  progress.value = { ...progress.value, done: part };
 };
 
 // Fills `next`. `visible`: its rows are shown while they arrive.
-const execute = async (next: Result, number: number, visible: boolean, show?: View) => {
-  const since = performance.now();
+const execute = async (next: Result, number: number, visible: boolean, { show, isAnnounced }: Options) => {
+  let since = performance.now();
   let plan: ResultSummary | undefined;
   if (isCommand(next)) Object.assign(next, await runCommand(next.database, next.text));
   else {
     next.parameters = parameterValues(next.text);
     plan = await planOf(next);
-    const mode = !plan || plan.queryType === 'r' ? 'READ' : 'WRITE';
+    if (number === current && plan && !isAnnounced && mayWrite(plan)) {
+      if (!(await askConsent(next.database, next.text))) return withdraw(number);
+      since = performance.now();
+    }
     if (number !== current) return;
+    const mode = !plan || plan.queryType === 'r' ? 'READ' : 'WRITE';
     next.wrote = mode === 'WRITE';
     const shown = () => visible && number === current;
     next.summary = await receive(next, mode, shown, show).catch((error) => {
       const leader = leaderIn(error);
-      if (!leader) throw error;
+      if (!leader || number !== current) throw error;
       next.address = leader;
       next.wrote = true;
       return receive(next, 'WRITE', shown, show);
@@ -172,6 +179,13 @@ const execute = async (next: Result, number: number, visible: boolean, show?: Vi
   const ms = performance.now() - since;
   if (!isCommand(next)) await locate(next, next.summary ?? plan); // a result that was cut has no summary
   next.ms = ms;
+};
+
+// Ends a run without a trace, so that the last result is shown again.
+const withdraw = (number: number) => {
+  if (number !== current) return;
+  current++;
+  phase.value = { name: 'idle' };
 };
 
 // Takes from the server's summary which graphs the statement has used. The statement has succeeded, whatever happens here.
@@ -206,7 +220,7 @@ const receive = async (
       keys: (columns) => (next.columns = columns),
       row: (values) => {
         if (next.rows.length === mostRows) {
-          if (!next.cut && mode === 'READ') void stream?.stop();
+          if (!next.cut && mode === 'READ') stream?.stop();
           next.cut = true;
           return;
         }
@@ -219,7 +233,7 @@ const receive = async (
     stream = connections().stream(next.database, next.address, mode, next.text, next.parameters, receiver);
     return await stream.done;
   } catch (error) {
-    if (next.cut) return undefined; // ended by us
+    if (next.cut && mode === 'READ') return undefined; // ended by us
     throw error;
   } finally {
     clearInterval(timer);
@@ -266,11 +280,17 @@ export const setGraph = (shown: Result, graph: GraphData) => {
   result.value = { ...shown, graph };
 };
 
-export const stop = async () => {
+export const stop = (): void => {
   if (phase.value.name !== 'running') return;
   current++;
-  phase.value = { ...phase.value, name: 'stopped' };
+  phase.value = { ...phase.value, name: 'stopped', outcome: underWay?.next.wrote ? undefined : 'It wrote nothing.' };
   say('Stopped.');
-  await stream?.stop().catch(() => {});
+  underWay?.release();
+  stream?.stop();
   stream = null;
 };
+
+onSignOut(() => {
+  stop();
+  underWay = undefined;
+});

@@ -6,6 +6,7 @@ export interface Example {
   note: string;
   text: string;
   view: 'graph' | 'table';
+  writes?: boolean; // its title says so
   inputs?: Record<string, string>;
 }
 

@@ -2,13 +2,15 @@
 import { signal } from '@preact/signals';
 import { load, store } from '../app/storage';
 import { oneLine } from '../cypher/tokens';
+import { useAction } from '../ui/act';
 import { Button, IconButton, Tabs } from '../ui/controls';
 import { closeDialog, openDialog, toast } from '../ui/overlay';
 import { clock, duration } from '../ui/text';
+import { replaceText, text } from './draft';
 import { focusEditor } from './editor';
 import { editExample, examples } from './examples';
 import { clearHistory, forget, history, save, saved } from './history';
-import { phase, run, text } from './run';
+import { phase, run } from './run';
 import { SideNames } from './side-names';
 
 type List = 'saved' | 'history';
@@ -25,7 +27,7 @@ export const toggleSide = () => {
 };
 
 const pick = (statement: string) => {
-  text.value = statement;
+  replaceText(statement);
   if (phase.value.name === 'failed' || phase.value.name === 'stopped') phase.value = { name: 'idle' };
   if (narrow()) sideOpen.value = false;
   focusEditor();
@@ -68,12 +70,12 @@ const Saved = () => {
   return (
     <ul>
       {saved.value.map((query) => (
-        <li key={query.title}>
+        <li key={`${query.title} ${query.text}`}>
           <button type="button" title={query.text} onClick={() => pick(query.text)}>
             <b>{query.title}</b>
             <code>{oneLine(query.text)}</code>
           </button>
-          <IconButton icon="close" class="quiet" label={`Forget ${query.title}`} onClick={() => forget(query.title)} />
+          <IconButton icon="close" class="quiet" label={`Forget ${query.title}`} onClick={() => forget(query)} />
         </li>
       ))}
     </ul>
@@ -86,11 +88,11 @@ const History = () => {
     <>
       <ul>
         {history.value.map((entry) => (
-          <li key={entry.at}>
+          <li key={entry.text}>
             <button type="button" title={entry.text} onClick={() => pick(entry.text)}>
               <code>{oneLine(entry.text)}</code>
               <small class={entry.failed ? 'bad' : ''}>
-                {when(entry.at)} · {entry.failed ? 'failed' : duration(entry.ms ?? 0)}
+                {when(entry.at)} · {entry.isDraft ? 'not run' : entry.failed ? 'failed' : duration(entry.ms ?? 0)}
               </small>
             </button>
           </li>
@@ -123,32 +125,40 @@ export const Side = () => {
   );
 };
 
-export const saveQuery = () => {
-  const statement = text.value.trim();
-  if (!statement) return;
+const SaveForm = ({ statement }: { statement: string }) => {
+  const { problem, start } = useAction();
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const title = String(new FormData(event.currentTarget as HTMLFormElement).get('title')).trim();
     if (!title) return;
-    save({ title, text: statement });
-    closeDialog();
-    toast('Saved in this browser');
+    start(`save ${title} ${statement}`, async () => {
+      toast(`Saved in this browser as “${save({ title, text: statement })}”`);
+      closeDialog();
+    });
   };
-  openDialog(
-    'Save this query',
+  return (
     <form onSubmit={submit}>
       <h2>Save this query</h2>
       <label class="field">
         Name
-        <input name="title" data-autofocus defaultValue={oneLine(statement).slice(0, 40)} />
+        <input name="title" required data-autofocus defaultValue={oneLine(statement).slice(0, 40)} />
       </label>
+      {problem && (
+        <p class="form-error" role="alert">
+          {problem}
+        </p>
+      )}
       <footer>
         <Button onClick={closeDialog}>Cancel</Button>
         <button type="submit" class="btn primary">
           Save
         </button>
       </footer>
-    </form>,
-    'small',
+    </form>
   );
+};
+
+export const saveQuery = () => {
+  const statement = text.value.trim();
+  if (statement) openDialog('Save this query', <SaveForm statement={statement} />, 'small');
 };

@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks';
 import { isNode, isPath, isRelationship } from '../bolt/values';
 import { useVirtualRows } from '../ui/virtual';
 import { Cell, cellText, entityText, showWhole } from './cell';
-import type { Result } from './run';
+import type { Result } from './result';
 
 const rowHeight = 32;
 const letter = 7.6; // px

@@ -1,7 +1,7 @@
 // The dialog that creates an index or a unique constraint on one property.
 import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
-import { quoted } from '../cypher/tokens';
+import { nameFrom, quoted } from '../cypher/tokens';
 import { Action } from '../ui/action';
 import { openDialog } from '../ui/overlay';
 import { names } from './names';
@@ -37,7 +37,7 @@ const Form = ({ database, indexes, done }: Props) => {
   const [entity, setEntity] = useState<Entity>('NODE');
   const [typedToken, setToken] = useState([...labels.keys()][0] ?? '');
   const [typedKey, setKey] = useState('');
-  const [token, key] = [typedToken.trim(), typedKey.trim()];
+  const [token, key] = [nameFrom(typedToken), nameFrom(typedKey)];
   const [noun, tokens] = entity === 'NODE' ? ['label', labels] : ['type', types];
   // A unique constraint brings an index of its own, and so cannot be created beside a range index.
   const replaced = indexes.find(

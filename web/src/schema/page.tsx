@@ -1,19 +1,19 @@
 // Labels and types with their counts and keys, their patterns, indexes, constraints, triggers and jobs.
-import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { mayChange } from '../app/rights';
 import { go } from '../app/routes';
-import { connections } from '../app/session';
+import { connections, userSignal } from '../app/session';
 import { system } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
-import { Cypher } from '../cypher/highlight';
 import { quoted } from '../cypher/tokens';
 import { NoGraphPage } from '../database/banner';
 import { isPast } from '../database/name';
 import { checkDatabase, database, trouble } from '../database/state';
-import { run, text } from '../query/run';
+import { editAndRun } from '../query/run';
+import { Action, Points } from '../ui/action';
 import { Button, IconButton } from '../ui/controls';
-import { closeDialog, openDialog, openMenu, toast } from '../ui/overlay';
+import { reconnections } from '../ui/load';
+import { openDialog, openMenu, toast } from '../ui/overlay';
 import { list, number, plural } from '../ui/text';
 import { Label } from './label';
 import { typeKey } from './look';
@@ -23,13 +23,15 @@ import { readSchema, type ConstraintInfo, type IndexInfo, type Pattern, type Sch
 import { StoredTable } from './stored';
 
 // The last answer, which is shown while the next one is read.
-const latest = signal<{ database: string; schema?: Schema; problem?: string } | null>(null);
+const latest = userSignal<{ database: string; schema?: Schema; problem?: string } | null>(null);
+
+const modelTime = 120_000; // ms. On a large graph, the model counts all entities for a user from whom some are hidden.
 
 const refresh = async () => {
   const name = database.peek();
   if (name === system) return;
   const answer = await refreshNames(connections(), name)
-    .then(() => readSchema((statement) => connections().ask(name, statement)))
+    .then(() => readSchema((statement) => connections().poll(name, statement, {}, modelTime)))
     .then(
       (schema) => ({ schema }),
       (error) => {
@@ -42,9 +44,8 @@ const refresh = async () => {
 };
 
 const show = (statement: string) => {
-  text.value = statement;
   go('query');
-  void run(statement, { show: 'graph' });
+  void editAndRun(statement, { show: 'graph' });
 };
 
 const labelTest = (end: string | null) => (end === null ? '' : end ? `:${quoted(end)}` : ':!%');
@@ -121,11 +122,29 @@ const kinds: Record<string, string> = {
 };
 const kindOf = (kind: string) => kinds[kind] ?? kind;
 
+// Whether the rule concerns the combination of its properties, and not each of them.
+const isComposite = ({ type, properties }: ConstraintInfo) =>
+  /^RANGE$|UNIQUENESS$|_KEY$/.test(type) && (properties?.length ?? 0) > 1;
+
+// The rule as it concerns one of its properties.
+const noteOn = (rule: ConstraintInfo, key: string) => {
+  const kind = kindOf(rule.type).toLowerCase();
+  if (isComposite(rule)) return `${kind} together with ${list(rule.properties!.filter((other) => other !== key))}`;
+  return rule.propertyType ? `${kind} ${rule.propertyType}` : kind;
+};
+
 // What a rule requires: a label, a condition or count as it was written, or something of its properties.
 const Requirement = ({ rule }: { rule: ConstraintInfo }) => {
   if (rule.enforcedLabel) return <Label name={rule.enforcedLabel} />;
   const written = /_(CONDITION|DEGREE)$/.test(rule.type) && rule.createStatement?.split(' REQUIRE ').pop();
-  return written ? <code>{written}</code> : <>{list(rule.properties ?? [])}</>;
+  if (written) return <code>{written}</code>;
+  return (
+    <>
+      {list(rule.properties ?? [])}
+      {isComposite(rule) && ' together'}
+      {rule.propertyType && <code> :: {rule.propertyType}</code>}
+    </>
+  );
 };
 
 const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string, key: string) => {
@@ -136,9 +155,9 @@ const ruleFor = ({ indexes, constraints }: Schema, entity: string, label: string
     rule.labelsOrTypes?.includes(label) &&
     (rule.properties?.includes(key) || leadsInside(rule));
   const found = [...constraints.filter(fits), ...indexes.filter((index) => fits(index) && !index.owningConstraint)].map(
-    (rule) => kindOf(rule.type),
+    (rule) => noteOn(rule, key),
   );
-  return [...new Set(found)].join(', ').toLowerCase();
+  return [...new Set(found)].join(', ');
 };
 
 const TokenCard = ({ token, entity, all }: { token: TokenInfo; entity: 'NODE' | 'RELATIONSHIP'; all: Schema }) => (
@@ -174,35 +193,18 @@ const TokenCard = ({ token, entity, all }: { token: TokenInfo; entity: 'NODE' | 
 );
 
 const Drop = ({ statement, note }: { statement: string; note: string }) => {
-  const drop = async () => {
-    try {
-      await connections().write(database.value, statement);
-      closeDialog();
-      toast('Dropped');
-    } catch (error) {
-      toast(readFailure(error).message);
-    }
-    void refresh();
+  const where = database.value;
+  const run = async () => {
+    await connections()
+      .write(where, statement)
+      .finally(() => void refresh());
+    return 'Dropped';
   };
+  const title = statement.startsWith('DROP INDEX') ? 'Drop this index?' : 'Drop this constraint?';
   return (
-    <>
-      <h2>{statement.startsWith('DROP INDEX') ? 'Drop this index?' : 'Drop this constraint?'}</h2>
-      <ul class="points">
-        <li>{note}</li>
-        <li>No data is lost.</li>
-      </ul>
-      <pre class="call">
-        <Cypher text={statement} />
-      </pre>
-      <footer>
-        <Button data-autofocus onClick={closeDialog}>
-          Cancel
-        </Button>
-        <Button class="danger" onClick={drop}>
-          Drop it
-        </Button>
-      </footer>
-    </>
+    <Action title={title} act="Drop it" danger statements={[statement]} run={run}>
+      <Points>{[note, 'No data is lost.']}</Points>
+    </Action>
   );
 };
 
@@ -317,7 +319,7 @@ export const SchemaPage = () => {
       void refresh().finally(() => (reading = false));
     }, 2000);
     return () => clearInterval(timer);
-  }, [database.value, usable]);
+  }, [database.value, usable, reconnections.value]);
   if (database.value === system || !usable) return <NoGraphPage title="Schema" />;
   if (!all)
     return (
@@ -348,6 +350,11 @@ export const SchemaPage = () => {
           </Button>
         )}
       </header>
+      {problem && (
+        <p class="form-error" role="alert">
+          This schema may be out of date, because it cannot be read again. {problem}
+        </p>
+      )}
       <section aria-labelledby="patterns">
         <h2 id="patterns">How nodes are connected</h2>
         <Notes all={all} about={['pattern']} />

@@ -26,6 +26,7 @@ export interface ConstraintInfo {
   entityType: string;
   labelsOrTypes: string[] | null;
   properties: string[] | null;
+  propertyType?: string | null;
   enforcedLabel?: string | null;
   createStatement: string | null; // null for a part of an element type
 }

@@ -1,8 +1,8 @@
 // The dialog that confirms a change. The dialog shows input fields or consequences, the statements, and any error.
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
 import { readFailure } from '../bolt/errors';
 import { Cypher } from '../cypher/highlight';
+import { useAction } from './act';
 import { Button } from './controls';
 import { closeDialog, toast } from './overlay';
 
@@ -10,30 +10,29 @@ export interface ActionProps {
   title: string;
   act: string; // the button's caption: a verb with its object
   statements: string[]; // empty if there is nothing to do
-  run: (fields: FormData) => Promise<string>; // returns the success message
+  run: (fields: FormData) => Promise<string>; // returns the success message, if there is one
   danger?: boolean;
   other?: ComponentChildren; // a further button
   children?: ComponentChildren;
 }
 
 export const Action = ({ title, act, statements, run, danger, other, children }: ActionProps) => {
-  const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
-  const submit = async (event: SubmitEvent) => {
+  const { busy, problem, start } = useAction();
+  const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    if (busy) return;
     const form = event.currentTarget as HTMLFormElement;
-    setBusy(true);
-    setProblem('');
-    try {
-      toast(await run(new FormData(form)));
-      if (form.isConnected) closeDialog();
-    } catch (error) {
-      const { message } = readFailure(error);
-      if (!form.isConnected) toast(message);
-      setProblem(message);
-      setBusy(false);
-    }
+    const fields = new FormData(form);
+    const typed = [...form.querySelectorAll('input')].map(({ value }) => value);
+    start(JSON.stringify([title, statements, typed]), async () => {
+      try {
+        const done = await run(fields);
+        if (done) toast(done);
+        if (form.isConnected) closeDialog();
+      } catch (error) {
+        if (!form.isConnected) toast(readFailure(error).message);
+        throw error;
+      }
+    });
   };
   return (
     <form class="action" onSubmit={submit}>
@@ -67,6 +66,12 @@ export const Action = ({ title, act, statements, run, danger, other, children }:
   );
 };
 
-export const Points = ({ children }: { children: (string | false)[] }) => (
-  <ul class="points">{children.map((point) => point && <li key={point}>{point}</li>)}</ul>
+export type Point = string | { warn: string } | false;
+
+export const Points = ({ children }: { children: Point[] }) => (
+  <ul class="points">
+    {children.map(
+      (point) => point && (typeof point === 'string' ? <li>{point}</li> : <li class="warn">{point.warn}</li>),
+    )}
+  </ul>
 );

@@ -1,4 +1,5 @@
 // Loads data for a component. The previous answer stays until the next answer arrives. Outdated answers are ignored.
+import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { readFailure, type Failure } from '../bolt/errors';
 
@@ -6,6 +7,9 @@ export interface Loaded<T> {
   value?: T;
   failure?: Failure;
 }
+
+// Counts how often the page has found a member after losing one. Each view then loads its data again.
+export const reconnections = signal(0);
 
 export const useLoaded = <T>(read: () => Promise<T>, inputs: unknown[]): Loaded<T> => {
   const [loaded, setLoaded] = useState<Loaded<T>>({});
@@ -18,6 +22,6 @@ export const useLoaded = <T>(read: () => Promise<T>, inputs: unknown[]): Loaded<
     return () => {
       wanted = false;
     };
-  }, inputs);
+  }, [...inputs, reconnections.value]);
   return loaded;
 };

@@ -27,6 +27,9 @@ export const openDialog = (name: string, content: ComponentChildren, kind = '') 
 export const closeDialog = () => {
   dialog.value = null;
 };
+export const closeOverlays = () => {
+  dialog.value = menu.value = null;
+};
 export const dialogOpen = () => dialog.value !== null;
 
 export const openMenu = (event: Event, items: (MenuItem | '-' | false | undefined)[]) => {
@@ -55,9 +58,20 @@ const Dialog = ({ name, kind, content }: DialogContent) => {
     element.current!.querySelector<HTMLElement>('[data-autofocus]')?.focus();
     return () => before?.isConnected && before.focus();
   }, []);
-  const outside = (event: MouseEvent) => event.target === element.current && closeDialog();
+  // A stray click must not discard a form that the user has filled in, and the second one of a double click is stray.
+  const isFilled = useRef(false);
+  const onInput = ({ target }: Event) => (isFilled.current ||= !!(target as Element).closest('form'));
+  const outside = (event: MouseEvent) =>
+    event.target === element.current && event.detail < 2 && !isFilled.current && closeDialog();
   return (
-    <dialog ref={element} class={`dialog ${kind}`} aria-label={name} onClose={closeDialog} onMouseDown={outside}>
+    <dialog
+      ref={element}
+      class={`dialog ${kind}`}
+      aria-label={name}
+      onClose={closeDialog}
+      onMouseDown={outside}
+      onInput={onInput}
+    >
       {content}
     </dialog>
   );

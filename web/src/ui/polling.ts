@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks';
 
-// Calls `refresh` repeatedly while the component is shown and the page is visible. `refresh` must not reject. Its
-// argument tells whether an answer is still wanted.
+// Calls `refresh` repeatedly while the component is shown and the page is visible. `refresh` asks through
+// `Connections.poll`, and must not reject. Its argument tells whether an answer is still wanted.
 export const usePolling = (
   refresh: (wanted: () => boolean) => Promise<void>,
   pauseMs: number,
