@@ -143,7 +143,7 @@ export class GraphRenderer {
     const captionedStars = new Set<string>();
     for (const id of named.slice(0, mostCaptioned)) {
       if (!graph.hasEdge(id) || !sigma.getEdgeDisplayData(id)) continue;
-      const centre = this.centreOfStar(id);
+      const centre = this.data?.path?.has(id) ? null : this.centreOfStar(id);
       if (centre && captionedStars.has(centre)) continue;
       const covered = drawAlong(context, this.courseOf(id), graph.getEdgeAttribute(id, 'name'), isFree);
       if (centre && covered.length) captionedStars.add(centre);

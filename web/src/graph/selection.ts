@@ -1,7 +1,7 @@
 // The user's selection in the graph view.
-import { signal } from '@preact/signals';
+import { userSignal } from '../app/session';
 import type { Node } from '../bolt/values';
 
-export const selected = signal<string | null>(null); // the element id of a node or a relationship
-export const found = signal<string | null>(null); // a node to select as soon as the graph contains that node
-export const pathStart = signal<{ node: Node; directed: boolean } | null>(null);
+export const selected = userSignal<string | null>(null); // the element id of a node or a relationship
+export const found = userSignal<string | null>(null); // a node to select as soon as the graph contains that node
+export const pathStart = userSignal<{ node: Node; directed: boolean } | null>(null);

@@ -36,8 +36,8 @@ import { Notices } from './notices';
 import { parameterOf, typeParameter } from './parameters';
 import { Plan } from './plan';
 import { Progress } from './progress';
-import type { Placed, Result, View } from './result';
-import { arrived, mostRows, phase, progress, result, run, runEditor, stop, view } from './run';
+import type { Result, View } from './result';
+import { arrived, mostRows, phase, progress, result, run, runEditor, stop, view, type Phase } from './run';
 import { saveQuery, Side, sideOpen, toggleSide } from './side';
 import { Table } from './table';
 
@@ -316,7 +316,7 @@ const Waiting = ({ since }: { since: number }) => {
   );
 };
 
-const Stopped = ({ script, range, where, part, outcome }: Placed & { part: number; outcome?: string }) => {
+const Stopped = ({ script, range, where, part, isAnnounced, outcome }: Phase & { name: 'stopped' }) => {
   const { total } = progress.value;
   return (
     <div class="waiting">
@@ -326,7 +326,7 @@ const Stopped = ({ script, range, where, part, outcome }: Placed & { part: numbe
         {outcome ?? 'The server has been told to end it. Its answer will tell what was committed.'}
       </p>
       {outcome && part < total && (
-        <Button icon="play" onClick={() => run(script, { range, where, first: part, isAnnounced: true })}>
+        <Button icon="play" onClick={() => run(script, { range, where, first: part, isAnnounced })}>
           {part ? `Run from statement ${part + 1}` : 'Run it again'}
           {inOther(where)}
         </Button>

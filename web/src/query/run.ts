@@ -24,12 +24,12 @@ import type { Placed, Result, Run, Script, View } from './result';
 export const mostRows = 1_000_000; // held in memory; the rest is not read
 const mostResults = 100; // of a script, the last ones
 
-// `part` is the number of the script's parts that are done.
+// `part` is the number of the script's parts that are done. A stopped write has no outcome until the server answers.
 export type Phase =
   | { name: 'idle' }
-  | ({ name: 'running'; since: number; part: number } & Placed)
+  | ({ name: 'running'; since: number; part: number; isAnnounced?: boolean } & Placed)
   | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Placed)
-  | ({ name: 'stopped'; part: number; outcome?: string } & Placed); // a write has no outcome until the server answers
+  | ({ name: 'stopped'; part: number; isAnnounced?: boolean; outcome?: string } & Placed);
 
 export const phase = userSignal<Phase>({ name: 'idle' });
 export const result = userSignal<Result | null>(null);
@@ -89,9 +89,9 @@ export const editAndRun = (script: string, options?: Options): Promise<void> => 
   return run(script, options);
 };
 
-// Calls `release` if nothing was written, because the run may then be repeated at once.
+// Calls `release` if nothing was written or the user has stopped it, because the run may then be repeated at once.
 const runParts = async (script: string, options: Options & { first: number; where: string }, release: () => void) => {
-  const { show, range, first } = options;
+  const { show, range, first, isAnnounced } = options;
   const parts = split(script, range);
   const asked = script.slice(range?.from, range?.to);
   if (first >= parts.length || !session.value) return release();
@@ -105,7 +105,7 @@ const runParts = async (script: string, options: Options & { first: number; wher
   for (let part = first; part < parts.length && number === current; part++) {
     const next = resultOf({ script, range }, parts[part], where);
     const last = part === parts.length - 1;
-    phase.value = { name: 'running', since, part, script, range, where };
+    phase.value = { name: 'running', since, part, isAnnounced, script, range, where };
     underWay = { next, release: () => wrote || next.wrote || release() };
     try {
       await execute(next, number, last, options);
@@ -134,7 +134,7 @@ const runParts = async (script: string, options: Options & { first: number; wher
       wrote ||= next.wrote;
     }
   }
-  if (!wrote) release();
+  if (!wrote || number !== current) release();
   void refreshDatabase(); // also after a read, whose result may show what other clients have written
 };
 

@@ -29,6 +29,8 @@ export const closeDialog = () => {
 };
 export const closeOverlays = () => {
   dialog.value = menu.value = null;
+  clearTimeout(timer);
+  say('');
 };
 export const dialogOpen = () => dialog.value !== null;
 
