@@ -41,6 +41,11 @@ describe('the verdict', () => {
     expect(title(look(0, 1, member(1), member(2, { health: 'lagging' })))).toBe('Member 2 has been lagging for 38 s');
     expect(title(look(0, 1, member(1)))).toBe('This server works alone');
   });
+  it('says how many voters have to return', () => {
+    const advice = (...ids: number[]) => verdictOf(look(0, null, member(1), ...ids.map((id) => member(id, away)))).text;
+    expect(advice(2, 3)).toContain('as soon as member 2 or member 3 is back');
+    expect(advice(2, 3, 4)).toContain('as soon as two of the members 2, 3 and 4 are back');
+  });
   it('says whether writes work beside a problem', () => {
     const problem = { kind: 'any', critical: false, stopsWrites: false, since: 0, cause: 'no room', remedy: '' };
     const state = look(0, 1, member(1), member(2), member(3));

@@ -2,10 +2,10 @@
 import fs from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { chromiumPath, faults, open, run, serve, signIn, summary, visit, type Site } from './pages';
+import { browserPath, faults, open, run, serve, signIn, summary, visit, type Site } from './pages';
 import { program, Servers } from './servers';
 
-const ready = !!chromiumPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
+const ready = !!browserPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
 if (!ready) console.warn('Without Chromium, lgraph_server and dist/: no test of databases, history and access');
 const patient = { timeout: 55_000 };
 
@@ -218,6 +218,7 @@ describe.skipIf(!ready)('databases in the page', () => {
   it('changes, suspends and drops a user, and drops a role', async () => {
     await menu(name, 'New password');
     await page.getByRole('textbox', { name: 'New password' }).fill('for one day');
+    await page.getByLabel('Type it again').fill('for one day');
     await confirm('Set the password');
     await menu(name, 'Suspend');
     await confirm('Suspend the user');

@@ -4,10 +4,10 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tour } from '../src/query/apple-tree';
 import { shopTour } from '../src/query/shop';
-import { chromiumPath, faults, open, run, serve, signIn, summary, type, visit, type Site } from './pages';
+import { browserPath, faults, open, run, serve, signIn, summary, type, visit, type Site } from './pages';
 import { program, Servers } from './servers';
 
-const ready = !!chromiumPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
+const ready = !!browserPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
 if (!ready) console.warn('Without Chromium, lgraph_server and dist/: no test of everyday work');
 const patient = { timeout: 55_000 };
 

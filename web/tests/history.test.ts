@@ -6,14 +6,14 @@ import { faults, run, summary } from './pages';
 import { patient, ready, usePage } from './signed-in';
 
 it('does not count an undo that was undone', () => {
-  const undos = (...pairs: [number, number][]) => [
-    ...standingUndos(pairs.map(([txId, undoneTxId]) => ({ txId, undoneTxId }))),
-  ];
-  expect(undos([9, 8], [8, 7])).toEqual([[8, 9]]);
-  expect(undos([10, 9], [9, 8], [8, 7])).toEqual([
-    [9, 10],
-    [7, 8],
-  ]);
+  const undos = (...all: [number, number, boolean?][]) =>
+    [...standingUndos(all.map(([txId, undoneTxId, inPart = false]) => ({ txId, undoneTxId, inPart })))].map(
+      ([undone, { txId, inPart }]) => `${undone} by ${txId}${inPart ? ' in part' : ''}`,
+    );
+  expect(undos([9, 8], [8, 7])).toEqual(['8 by 9']);
+  expect(undos([10, 9], [9, 8], [8, 7])).toEqual(['9 by 10', '7 by 8']);
+  expect(undos([9, 7], [8, 7, true])).toEqual(['7 by 9']);
+  expect(undos([10, 9], [9, 7], [8, 7, true])).toEqual(['9 by 10', '7 by 8 in part']);
 });
 
 it('finds a change inside a large map or list', () => {
@@ -117,7 +117,9 @@ describe.skipIf(!ready)('the History page', () => {
     expect(await faults(at.page)).toEqual([]);
     await act.click();
     await at.page.getByRole('dialog').waitFor({ state: 'hidden' });
-    expect(await at.ask('CALL db.history() YIELD undoneTxId, triggersSkipped RETURN * LIMIT 1')).toEqual([[true, mistake]]);
+    expect(await at.ask('CALL db.history() YIELD undoneTxId, triggersSkipped RETURN * LIMIT 1')).toEqual([
+      [true, mistake],
+    ]);
     await at.ask("CALL apoc.trigger.remove('bill')");
   });
 

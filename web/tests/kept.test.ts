@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { keep, kept } from '../src/query/kept';
-import type { Result } from '../src/query/run';
+import type { Result } from '../src/query/result';
 
 const ran = (id: number, rows: number) =>
   keep({ id, total: 1, done: 1, results: [{ text: 'RETURN 1', rows: new Array(rows) } as Result] });

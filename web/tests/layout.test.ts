@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { boundsOf, frameOf, nodeScale, roomIn, zoomOf, type Size } from '../src/graph/frame';
-import { grow, layout, type Places, type Point } from '../src/graph/layout';
+import type { Places, Point } from '../src/graph/geometry';
+import { grow, layout } from '../src/graph/layout';
 import { shapes } from './graphs';
 
 const desktop = { width: 1016, height: 540 };

@@ -4,12 +4,12 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { chromium, type Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { chromiumPath, run, signIn, summary } from './pages';
+import { browserPath, run, signIn, summary } from './pages';
 import { program, Servers } from './servers';
 
 const slow = 120_000; // the machine may have other work
 
-describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password', () => {
+describe.skipIf(!browserPath || !fs.existsSync(program))('the public password', () => {
   const servers = new Servers(1);
   const otherSite = http.createServer((_, response) => response.end('<!doctype html><title>Another site</title>'));
   let browser: Browser;
@@ -17,7 +17,7 @@ describe.skipIf(!chromiumPath || !fs.existsSync(program))('the public password',
     await servers.start();
     await new Promise<void>((listening) => otherSite.listen(0, '127.0.0.1', listening));
     const names = `--host-resolver-rules=MAP other.example 127.0.0.1, MAP graft.example ${servers.host(1)}`;
-    browser = await chromium.launch({ executablePath: chromiumPath, args: ['--no-sandbox', names] });
+    browser = await chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', names] });
   }, slow);
   afterAll(async () => {
     await browser?.close();

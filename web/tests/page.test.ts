@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import type { WebSocketServer } from 'ws';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, afterEach } from 'vitest';
-import { chromiumPath, faults, open, run, serve, signIn, summary, type, visit, type Site } from './pages';
+import { browserPath, faults, open, run, serve, signIn, summary, type, visit, type Site } from './pages';
 import { Sample, type SampleCluster } from './sample-cluster';
 
 const ports = [27101, 27102, 27103];
@@ -21,10 +21,10 @@ let page: Page;
 let problems: string[];
 
 const built = fs.existsSync(new URL('../dist/index.html', import.meta.url)) || !!process.env.GRAFT_WEB;
-if (!chromiumPath || !built)
-  console.warn(chromiumPath ? 'Run npm run build first: no test of the page' : 'No Chromium: no test of the page');
+if (!browserPath || !built)
+  console.warn(browserPath ? 'Run npm run build first: no test of the page' : 'No Chromium: no test of the page');
 
-describe.skipIf(!chromiumPath || !built)('the page', () => {
+describe.skipIf(!browserPath || !built)('the page', () => {
   beforeAll(async () => {
     servers = await sample.start();
     site = await serve(ports.map((port) => `127.0.0.1:${port}`));

@@ -1,19 +1,39 @@
-// The page in Debian's Chromium, as a member serves it.
+// The page in Debian's Chromium, or with GRAFT_BROWSER=firefox in its Firefox, as a member serves it.
 import fs from 'node:fs';
 import path from 'node:path';
 import type { AddressInfo } from 'node:net';
 import axe from 'axe-core';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, firefox, type Browser, type Page } from 'playwright-core';
 import { servePages } from '../dev/pages.mjs';
 
-const names = ['chromium', 'chromium-browser', 'google-chrome'];
-export const chromiumPath = (process.env.PATH ?? '')
+const isFirefox = process.env.GRAFT_BROWSER === 'firefox';
+const names = isFirefox ? ['firefox', 'firefox-esr'] : ['chromium', 'chromium-browser', 'google-chrome'];
+export const browserPath = (process.env.PATH ?? '')
   .split(path.delimiter)
   .flatMap((folder) => names.map((name) => path.join(folder, name)))
   .find((file) => fs.existsSync(file));
 
+type Send = (command: string, parameters: object) => Promise<unknown>;
+type Insides = { _connection: { toImpl: (browser: Browser) => { _browserSession: { send: Send } } } };
+
+// The channel moz-firefox drives an ordinary Firefox, through WebDriver BiDi. Playwright sets the colour scheme of every
+// context with a command that Firefox ESR does not have, and has no option against that. So the command is left out.
+const openFirefox = async (): Promise<Browser> => {
+  const firefoxUserPrefs = { 'webgl.force-enabled': true };
+  // A headless Firefox has no WebGL, so it needs a display, such as that of xvfb-run.
+  const options = { channel: 'moz-firefox', executablePath: browserPath, headless: false, firefoxUserPrefs };
+  const browser = await firefox.launch(options);
+  const session = (browser as unknown as Insides)._connection.toImpl(browser)._browserSession;
+  const send = session.send.bind(session);
+  session.send = async (command, parameters) =>
+    command === 'emulation.setMediaFeaturesOverride' ? {} : send(command, parameters);
+  return browser;
+};
+
 export const open = async (): Promise<Browser> =>
-  chromium.launch({ executablePath: chromiumPath, args: ['--no-sandbox', '--enable-unsafe-swiftshader'] });
+  isFirefox
+    ? openFirefox()
+    : chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--enable-unsafe-swiftshader'] });
 
 export interface Site {
   url: string;

@@ -1,6 +1,8 @@
 // A path reads as that path: no relationship runs behind a node, and a new path is in view.
 import { describe, expect, it } from 'vitest';
 import { bendsOf, runsBehindNode } from '../src/graph/bends';
+import { withCorridor } from '../src/graph/corridor';
+import { frameOf, roomIn, zoomOf } from '../src/graph/frame';
 import { shop } from '../src/query/shop';
 import { run } from './pages';
 import { patchesIn } from './patches';
@@ -19,6 +21,24 @@ it('bends every relationship among nodes in a row around the nodes between its e
       const courses = lines.map(({ from, to }, at) => `${[from, to].sort()} ${from < to ? bends[at] : -bends[at]}`);
       expect(new Set(courses).size).toBe(lines.length);
     }
+});
+
+it('gives a path a corridor in which it runs behind no node, and fits into the view', () => {
+  for (const count of [200, 2000])
+    for (const length of [2, 7, 24])
+      for (const view of [
+        { width: 1100, height: 560 },
+        { width: 390, height: 520 },
+      ]) {
+        const ids = Array.from({ length: count }, (_, i) => `n${i}`);
+        const before = Object.fromEntries(ids.map((id, i) => [id, { x: (i % 45) * 60, y: Math.floor(i / 45) * 60 }]));
+        const path = Array.from({ length }, (_, i) => ({ id: ids[(i * 83) % count], width: 80 }));
+        const places = withCorridor(before, path, roomIn(view));
+        const steps = path.map(({ id }) => places[id]);
+        expect(Object.keys(places).length).toBe(count);
+        expect(steps.slice(1).filter((to, i) => runsBehindNode(Object.values(places), steps[i], to, 0))).toEqual([]);
+        expect(zoomOf(frameOf(steps, view), view)).toBeGreaterThan(0.5);
+      }
 });
 
 describe.skipIf(!ready)('a shortest path in the sample shop', () => {

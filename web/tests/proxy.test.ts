@@ -5,11 +5,11 @@ import os from 'node:os';
 import path from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { chromiumPath, open, run, signIn, summary } from './pages';
+import { browserPath, open, run, signIn, summary } from './pages';
 import { program, Servers, until } from './servers';
 
 const nginx = '/usr/sbin/nginx';
-const ready = !!chromiumPath && fs.existsSync(program) && fs.existsSync(nginx);
+const ready = !!browserPath && fs.existsSync(program) && fs.existsSync(nginx);
 if (!ready) console.warn('No Chromium, server or nginx: no test of signing in behind a proxy');
 const slow = 120_000; // the machine may have other work
 

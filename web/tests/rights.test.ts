@@ -66,6 +66,7 @@ describe.skipIf(!ready)('restricted users', () => {
     await at.page.getByRole('menuitem', { name: /password/ }).click();
     await at.page.getByLabel('Current password').fill(password);
     await at.page.getByLabel('New password').fill('another password');
+    await at.page.getByLabel('Type it again').fill('another password');
     await button('Change it').click();
     await at.page.getByRole('dialog').waitFor({ state: 'detached' });
     // The strip shows a new position of the log only after a further poll.

@@ -3,11 +3,11 @@ import fs from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tour } from '../src/query/apple-tree';
-import { chromiumPath, faults, open, run, signIn, summary, type, visit } from './pages';
+import { browserPath, faults, open, run, signIn, summary, type, visit } from './pages';
 import { program, Servers } from './servers';
 
-const ready = !!chromiumPath && fs.existsSync(program);
-if (!ready) console.warn(`No ${chromiumPath ? program : 'Chromium'}: no test of the page on real servers`);
+const ready = !!browserPath && fs.existsSync(program);
+if (!ready) console.warn(`No ${browserPath ? program : 'Chromium'}: no test of the page on real servers`);
 const slow = 120_000; // the machine may have other work
 
 // A member's menu, then the button that confirms.
@@ -166,6 +166,7 @@ describe.skipIf(!ready)('three members', () => {
       const { page, problems } = await visit(browser, servers.site(follower), { width: 400, height: 820 }, 'dark');
       await signIn(page, 'for one day', 'ada');
       await page.getByLabel('New password').fill('for much longer');
+      await page.getByLabel('Type it again').fill('for much longer');
       expect(await faults(page)).toEqual([]);
       await page.getByRole('button', { name: 'Change it and sign in' }).click();
       await run(page, 'CREATE (:Pear)');
@@ -250,7 +251,6 @@ describe.skipIf(!ready)('three members', () => {
       servers.launch(4);
       await page.getByRole('button', { name: 'Add a member' }).click();
       await page.getByLabel('Address').fill(servers.host(4));
-      await page.getByRole('button', { name: 'Continue' }).click();
       await page.getByRole('button', { name: 'Add member 4' }).click();
       await page.getByRole('heading', { name: 'All four members are well' }).waitFor();
       await choose(page, 4, 'Give it a vote…', 'Give member 4 a vote');

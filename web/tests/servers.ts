@@ -59,10 +59,10 @@ export class Servers {
   }
 
   // A statement of the administrator, over the Query API. Gives the answer's text.
-  async query(id: number, statement: string, database = 'default'): Promise<string> {
+  async query(id: number, statement: string, database = 'default', login = 'admin:73@TuGraph'): Promise<string> {
     const answer = await fetch(`${this.site(id).url}db/${database}/query/v2`, {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json', Authorization: `Basic ${btoa('admin:73@TuGraph')}` },
+      headers: { 'Content-Type': 'application/json', Authorization: `Basic ${btoa(login)}` },
       body: JSON.stringify({ statement }),
     });
     return answer.text();
@@ -102,6 +102,11 @@ export class Servers {
 
   kill(id: number) {
     this.processes[id]?.kill('SIGKILL');
+  }
+
+  // The member keeps its connections open, and answers nothing.
+  freeze(id: number) {
+    this.processes[id].kill('SIGSTOP');
   }
 
   stop() {

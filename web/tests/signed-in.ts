@@ -2,11 +2,11 @@
 import fs from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { chromiumPath, open, serve, signIn, visit, type Site } from './pages';
+import { browserPath, open, serve, signIn, visit, type Site } from './pages';
 import { program, Servers } from './servers';
 
 export const ready =
-  !!chromiumPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
+  !!browserPath && fs.existsSync(program) && fs.existsSync(new URL('../dist/index.html', import.meta.url));
 if (!ready) console.warn('Without Chromium, lgraph_server and dist/: no test of the page on a real server');
 export const patient = { timeout: 55_000 };
 

@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { renewalScope } from '../src/app/oidc';
-import { chromiumPath, faults, open, run, summary, type, visit } from './pages';
+import { browserPath, faults, open, run, summary, type, visit } from './pages';
 import { program, Servers, until } from './servers';
 
-const ready = !!chromiumPath && fs.existsSync(program);
+const ready = !!browserPath && fs.existsSync(program);
 if (!ready) console.warn('Without Chromium and lgraph_server: no test of single sign-on');
 const patient = { timeout: 55_000 };
 const root = fileURLToPath(new URL('../..', import.meta.url));
