@@ -44,6 +44,7 @@ describe.skipIf(!ready)('a server that works alone', () => {
         await page.keyboard.press('ControlOrMeta+k');
         await page.getByRole('dialog').getByRole('combobox').fill(example.title);
         await page.keyboard.press('Enter');
+        if (example.text.startsWith('MERGE')) await page.getByRole('button', { name: 'Run it and make' }).click();
         await page.getByLabel('Cypher statement').getByText(example.text.split('\n')[0].slice(0, 12)).first().waitFor();
         await expect.poll(() => page.locator('.result').getAttribute('data-phase'), { timeout: slow }).toBe('idle');
         await page.getByRole('tab', { name: example.view, selected: true }).waitFor();

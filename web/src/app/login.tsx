@@ -7,7 +7,7 @@ import { Button } from '../ui/controls';
 import { endedBefore, signInEnded } from './expiry';
 import { backFromProvider, goToProvider } from './oidc';
 import { NewPassword } from './password';
-import { authDisabled } from './session';
+import { authDisabled, session } from './session';
 import { signIn } from './sign-in';
 
 // The raft floats on the log: every row is a copy of the same entries, each a little behind the one above.
@@ -50,13 +50,13 @@ const reasonOf = (error: unknown, address: string): string => {
 const finishSingleSignOn = async (): Promise<string | undefined> => {
   let address = '';
   try {
-    const login = await backFromProvider(
-      () => (signInEnded.value = 'Your sign-in has expired. Sign in again to go on.'),
-    );
+    const login = await backFromProvider(() => {
+      // A request may find its token expired after the user has signed out.
+      if (session.peek()?.connections.byToken) signInEnded.value = 'Your sign-in has expired. Sign in again to go on.';
+    });
     address = login?.address ?? '';
     if (login) await signIn(login);
   } catch (error) {
-    signInEnded.value = '';
     const { code, message } = readFailure(error);
     return /\.Security\./.test(code)
       ? `Graft does not accept the provider’s token. ${message}`
