@@ -27,7 +27,9 @@ const install = () => {
   // The key leaves out what differs between the rows of a list, so that one row stands for all. A title of one
   // word is the name of a label. The keys of the controls that many scenes share begin with "frame".
   const keyOf = (control: Element, top: Element | null) => {
-    const row = control.closest('li, tr, dl > div, .side-names, .role-choices, .legend, :is(h2, p):has(> .link, a[target])');
+    const row = control.closest(
+      'li, tr, dl > div, .side-names, .role-choices, .legend, :is(h2, p):has(> .link, a[target])',
+    );
     const caption = captionOf(control);
     const place = `${row?.parentElement!.className} ${control.className}`;
     const name = row ? `${/^[A-Z][a-z]+(?=[ …])/.exec(caption)?.[0] ?? ''} in ${place}` : caption;
@@ -37,7 +39,9 @@ const install = () => {
   };
 
   const look: Controls['look'] = async ({ fresh, password, address }) => {
-    const fields = document.querySelectorAll<HTMLInputElement>('form :is(input[required], textarea, [placeholder=Key])');
+    const fields = document.querySelectorAll<HTMLInputElement>(
+      'form :is(input[required], textarea, [placeholder=Key])',
+    );
     const empty = [...fields].filter(({ value }) => !value);
     for (const field of empty) {
       const isAddress = field.closest('label')?.textContent === 'Address';

@@ -51,7 +51,10 @@ const scenes: Record<string, Scene> = {
 };
 
 describe.skipIf(!ready)('the law of controls', () => {
-  const at = usePage(["CREATE USER watcher SET PASSWORD 'a password' CHANGE NOT REQUIRED", 'GRANT ROLE admin TO watcher']);
+  const at = usePage([
+    "CREATE USER watcher SET PASSWORD 'a password' CHANGE NOT REQUIRED",
+    'GRANT ROLE admin TO watcher',
+  ]);
   const pressed = new Set<string>();
   const writers = new Set<string>();
   let password = '73@TuGraph';
@@ -192,7 +195,9 @@ describe.skipIf(!ready)('the law of controls', () => {
       const staying = near.filter((key) => !/: (Cancel|Close|Hide)/.test(key));
       const newest = fresh.filter((key) => staying.includes(key));
       const promising = near.filter((key) => saysItWrites.test(key.replace(/^.*?: |…/g, '')));
-      const choices = [pressesAll ? [] : promising, newest, staying, near].find((keys) => keys.length) ?? [...paths.keys()];
+      const choices = [pressesAll ? [] : promising, newest, staying, near].find((keys) => keys.length) ?? [
+        ...paths.keys(),
+      ];
       const key = choices[roll(choices.length)];
       path = paths.get(key)!;
       paths.delete(key);

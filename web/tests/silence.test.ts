@@ -21,7 +21,7 @@ describe.skipIf(!ready)('the page without the member that has served it', () => 
     browser = await open();
     ({ page, problems } = await visit(browser, servers.site(first)));
     await signIn(page);
-    await expect.poll(member, patient).toBe(first);
+    await until('the page talks to the leader', async () => (await member()) === first);
   });
   afterAll(async () => {
     await browser?.close();
