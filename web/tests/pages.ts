@@ -55,7 +55,11 @@ export const visit = async (
   const page = await context.newPage();
   page.setDefaultTimeout(55_000); // the machine may have other work
   const problems: string[] = [];
-  page.on('pageerror', (error) => problems.push(String(error.stack ?? error)));
+  page.on('pageerror', (error) => {
+    // Firefox reports a WebSocket that has failed or was closed early as an error, although the page handles that.
+    const text = String(error.stack ?? error);
+    if (!/^(Firefox can’t establish a|The) connection to (the server at )?wss?:/.test(text)) problems.push(text);
+  });
   page.on('console', (message) => {
     // Chromium styles what is typed over coloured text, is refused, and the editor draws it anew: no fault of the page.
     const typed = message.text().startsWith('Applying inline style') && message.location().lineNumber === 0;
