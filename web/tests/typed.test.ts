@@ -93,7 +93,7 @@ describe.skipIf(!ready)('what the user has typed', () => {
   it('stays when a name is corrected, and is listed when a control replaces it', async () => {
     await run(at.page, "RETURN toUper('a')");
     await button('Use “toUpper” and run').waitFor();
-    await at.page.keyboard.insertText(' AS more');
+    await type(at.page, "RETURN toUper('a') AS more");
     await button('Use “toUpper”').click();
     await expect.poll(editor, patient).toBe("RETURN toUpper('a') AS more");
     await at.page.locator('.side-names').getByRole('button', { name: /^Pear/ }).click();
