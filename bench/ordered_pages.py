@@ -117,7 +117,14 @@ def load_postgres(sql: psycopg.Connection[Any], archive: Archive) -> None:
         with sql.cursor().copy(f"COPY {name} FROM STDIN") as copy:
             for row in rows:
                 copy.write_row(row)
-    for key in ("doc (at, id)", "doc (folder)", "folder (parent)", "member (child)", "permit (holder)", "permit (folder)"):
+    for key in (
+        "doc (at, id)",
+        "doc (folder)",
+        "folder (parent)",
+        "member (child)",
+        "permit (holder)",
+        "permit (folder)",
+    ):
         sql.execute(f"CREATE INDEX ON {key}")
     sql.execute("VACUUM ANALYZE")
     sql.execute(f"SET statement_timeout = '{TIMEOUT_SECONDS}s'")
@@ -155,7 +162,9 @@ def milliseconds(pid: int, ask: Callable[[], list[int] | None], expected: list[i
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="lgraph_server")
-    parser.add_argument("--neo4j", metavar="URI,PID", help="on this machine, without a login, and with an empty database")
+    parser.add_argument(
+        "--neo4j", metavar="URI,PID", help="on this machine, without a login, and with an empty database"
+    )
     parser.add_argument("--postgres", type=Path, default=PROGRAMS, help="the folder of PostgreSQL's programs")
     parser.add_argument("--documents", type=int, default=200_000)
     parser.add_argument("--seconds", type=float, default=1, help="for each cell of the table")
