@@ -51,8 +51,8 @@ class Run:
                 try:
                     return ask(opened, WRITE + " RETURN 1", directory=directory.name, id=key)
                 except LOST_SERVER:
-                    return None
-                except neo4j.exceptions.Neo4jError as error:  # which wait_for would tolerate
+                    raise  # wait_for tries again
+                except neo4j.exceptions.Neo4jError as error:  # which it would tolerate too
                     raise AssertionError(f"seed {SEED}") from error
 
             return wait_for(write, f"seed {SEED}: {opened.uri} goes on working")

@@ -103,9 +103,10 @@ struct Acceptor : std::enable_shared_from_this<Acceptor> {
   }
 
   // The port is free on return: shutdown stops listening at once; the io thread closes the descriptor.
+  // A lent socket has to go on listening for the next server, and a shutdown would also give up its port.
   void close() {
     closed = true;
-    ::shutdown(socket.native_handle(), SHUT_RDWR);
+    if (!is_lent) ::shutdown(socket.native_handle(), SHUT_RDWR);
     asio::post(home.context(), [self = shared_from_this()] {
       SystemError ignored;
       self->socket.close(ignored);
@@ -118,6 +119,7 @@ struct Acceptor : std::enable_shared_from_this<Acceptor> {
   const std::vector<Transport::Accept> accepts;  // by thread
   AsioTransport::TlsSource tls;                  // of each new connection; null: plain connections only
   std::atomic<bool> closed{false};
+  bool is_lent = false;  // see shared/listeners.h
   bool refusing = false;
   size_t turn = 0;
 };
@@ -147,10 +149,11 @@ Result<Tcp::endpoint> resolve_now(const Address& address) {
   return found.begin()->endpoint();
 }
 
-Status open_acceptor(Tcp::acceptor& socket, const Tcp::endpoint& endpoint, const Address& address) {
+Status open_acceptor(Acceptor& acceptor, const Tcp::endpoint& endpoint, const Address& address) {
+  Tcp::acceptor& socket = acceptor.socket;
   SystemError error;
   Descriptor lent = lent_listener(endpoint.port());
-  const bool is_bound = static_cast<bool>(lent);
+  const bool is_bound = acceptor.is_lent = static_cast<bool>(lent);
   if (is_bound) socket.assign(endpoint.protocol(), lent.release(), error);
   else socket.open(endpoint.protocol(), error);
   if (!error && !is_bound) socket.set_option(Tcp::acceptor::reuse_address(true), error);
@@ -323,7 +326,7 @@ Result<std::unique_ptr<Listener>> AsioTransport::listen_with(const Address& addr
   GRAFT_TRY_ASSIGN(const Tcp::endpoint endpoint, resolve_now(address));
   auto acceptor = std::make_shared<Acceptor>(*impl_, std::move(accepts));
   acceptor->tls = std::move(tls);
-  GRAFT_TRY(open_acceptor(acceptor->socket, endpoint, address));
+  GRAFT_TRY(open_acceptor(*acceptor, endpoint, address));
   SystemError ignored;
   const Tcp::endpoint bound = acceptor->socket.local_endpoint(ignored);
   asio::post(acceptor->home.context(), [acceptor] { acceptor->accept_next(); });
