@@ -2,7 +2,10 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <algorithm>
 #include <array>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "cypher/executor/executor.h"
@@ -51,26 +54,47 @@ class SeekFallback final : public Operator {
   bool seeks_ = true;
 };
 
-// Remembers the rows that one side has returned, and takes them out of the other side's.
+// Remembers the rows that one side has returned, and takes them out of the other side's. If the rows show the entity
+// whose order they have, its id stands for all of its rows once the next entity has begun.
 class ReturnedRows {
  public:
-  ReturnedRows(Executor& executor, std::vector<Slot> slots)
-      : rows_(executor.context(), executor.slot_count(), std::move(slots)), memory_(executor.context()) {}
+  ReturnedRows(Executor& executor, const std::vector<Slot>& slots, Slot entity)
+      : entity_(std::ranges::contains(slots, entity) ? entity : kNoSlot),
+        rows_(executor.context(), executor.slot_count(), slots),
+        memory_(executor.context()) {}
 
   void clear() {
+    finished_.clear();
+    present_.reset();
     rows_.clear();
     unmet_.clear();
     memory_.reset();
   }
-  void add(const Batch& batch) { rows_.add(batch); }
 
-  // Returns whether any row is left.
+  void add(const Batch& batch) {
+    const std::span<const uint32_t> rows = batch.rows();
+    const size_t finished_before = finished_.size();
+    size_t first_of_present = 0;
+    for (size_t i = 0; entity_ != kNoSlot && i < rows.size(); ++i) {
+      const uint64_t id = id_of(batch, rows[i]);
+      if (id == present_) continue;
+      if (present_) finished_.push_back(*present_);
+      present_ = id;
+      first_of_present = i;
+    }
+    memory_.charge((finished_.size() - finished_before) * sizeof(uint64_t));
+    if (finished_.size() > finished_before) rows_.clear();
+    rows_.add(batch, rows.subspan(first_of_present));
+  }
+
+  // Returns whether any row is left. No row may be added afterwards.
   bool remove_from(Batch* batch) {
     if (rows_.size() > 0) count_rows();
-    if (unmet_.empty()) return true;
+    if (unmet_.empty() && finished_.empty()) return true;
     kept_.clear();
     for (const uint32_t row : batch->rows()) {
-      const auto found = unmet_.find(values_of(*batch, row));
+      if (!finished_.empty() && std::ranges::binary_search(finished_, id_of(*batch, row))) continue;
+      const auto found = unmet_.empty() ? unmet_.end() : unmet_.find(values_of(*batch, row));
       if (found == unmet_.end()) kept_.push_back(row);
       else if (--found->second == 0) unmet_.erase(found);
     }
@@ -86,6 +110,8 @@ class ReturnedRows {
     bool operator()(const graph::Value& a, const graph::Value& b) const { return compare_order(a, b) == 0; }
   };
 
+  uint64_t id_of(const Batch& batch, uint32_t row) const { return graph::entity_id(batch.column(entity_).get(row)); }
+
   graph::Value values_of(const Batch& batch, uint32_t row) const {
     QueryContext::tick();
     graph::List values;
@@ -96,11 +122,15 @@ class ReturnedRows {
   void count_rows() {
     constexpr size_t kBytesPerEntry = 96;
     memory_.charge(rows_.size() * (kBytesPerEntry + rows_.kept().size() * sizeof(graph::Value)));
+    std::ranges::sort(finished_);
     const Batch rows = rows_.take_rows();
     for (uint32_t row = 0; row < rows.size; ++row) ++unmet_[values_of(rows, row)];
   }
 
-  RowBuffer rows_;
+  const Slot entity_;
+  std::vector<uint64_t> finished_;
+  std::optional<uint64_t> present_;
+  RowBuffer rows_;                                                  // those that finished_ does not stand for
   absl::flat_hash_map<graph::Value, uint64_t, Hash, Equal> unmet_;  // how often each row is yet to come
   MemoryAccount memory_;
   std::vector<uint32_t> kept_;
@@ -111,7 +141,7 @@ class OrderedFallback final : public Operator {
   OrderedFallback(Executor& executor, const PlanFallback& plan)
       : Operator(executor, plan),
         plan_(plan),
-        returned_(executor, slots_but(slots_but(plan.slots))),
+        returned_(executor, slots_but(slots_but(plan.slots)), plan.seek != nullptr ? plan.seek->entity : kNoSlot),
         scheduler_(executor, {[this] { step(kLeft); }, [this] { drop_left(); }},
                    {[this] { step(kRight); }, [this] { drop_right(); }}) {}
 

@@ -73,7 +73,7 @@ class MatchBuilder {
   Turns turns_for(double left_cost, double right_cost) const;
   PlanSort* emit_sort(PlanOp op, const std::vector<OrderKey>& keys, PlanStream* s);
   // Sorts by `keys` and then by `ties`, as far as the plan's leaf does not provide that order.
-  void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s);
+  void put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s, bool may_be_countless = true);
 
   // ---- Finding the nodes that may pass a filter from its patterns (plan_candidates.cc)
   struct CandidatePattern {

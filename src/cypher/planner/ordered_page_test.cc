@@ -74,6 +74,35 @@ TEST_F(OrderedPages, ALoopWithSkipSeesEachRowOnceWhicheverMethodWins) {
   }
 }
 
+TEST_F(OrderedPages, ALoopSeesEachOfTheManyRowsOfOneEntityAlthoughItsFirstPageHasNoSkip) {
+  ASSERT_TRUE(database_.run("MATCH (r:Reader {id: 0}), (p:Post) WHERE p.id % 2 = 0 CREATE (r)-[:LIKES]->(p)").ok());
+  for (const std::string text : {"MATCH (r:Reader)-[e]->(p:Post) RETURN r.id, p.id, type(e) ORDER BY r.id",
+                                 "MATCH (r:Reader)-[e]->(p:Post) WHERE r.id >= 0 RETURN r.id, p.id, type(e)",
+                                 "MATCH (r:Reader)-->(p:Post) WHERE r.id >= 0 RETURN r.id, p.id"}) {
+    std::vector<std::string> all = rows_of(text), seen = rows_of(text + " LIMIT 700");
+    while (seen.size() < all.size()) {
+      const std::vector<std::string> page = rows_of(text + " SKIP " + std::to_string(seen.size()) + " LIMIT 700");
+      ASSERT_FALSE(page.empty()) << text;
+      seen.append_range(page);
+    }
+    std::ranges::sort(all);
+    std::ranges::sort(seen);
+    EXPECT_TRUE(seen == all) << text;
+  }
+}
+
+TEST_F(OrderedPages, APageWithSkipDoesNotListTheCountlessRowsOfItsFirstEntity) {
+  EXPECT_LT(hits_of("MATCH (r:Reader)-->(p:Post), (r)-->(q:Post) RETURN p.id, q.id ORDER BY r.id SKIP 20 LIMIT 20"),
+            100'000);
+}
+
+TEST_F(OrderedPages, MayStandInARepeatedSubqueryWithAConstantKey) {
+  EXPECT_EQ(
+      rows_of("MATCH (t:Tag) WITH COLLECT { MATCH (:Reader {id: 1})-[:FOLLOWS*]->(p:Post) WHERE p.id = t.id + 0 OR "
+              "p.size > 9 RETURN p.id ORDER BY p.day DESC LIMIT 5 } AS ids RETURN sum(size(ids))"),
+      std::vector<std::string>{"[3]"});
+}
+
 TEST_F(OrderedPages, AnErrorCountsOnlyIfItsRowWouldReachThePage) {
   for (const std::string match : {"MATCH (p:Post) WHERE p.id >= 0 AND p.day >= 0 AND ", "MATCH (p:Post) WHERE ",
                                   "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE ",

@@ -390,9 +390,20 @@ PlanNode* MatchBuilder::join_apart(QueryGraph* g, std::vector<bool>* predicate_d
   return join;
 }
 
+static MatchStep scan_instead_of(const LeafChoice& covering, const CardinalityEstimator& estimates) {
+  const PlanOp scan = covering.labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan;
+  return {
+      .leaf = {
+          .op = scan, .node = covering.node, .rows = estimates.nodes_with(covering.labels), .labels = covering.labels}};
+}
+
 // If an equality ties a scan to the rows so far, runs both sides once and joins them by hash.
 bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s) {
   const LeafChoice& leaf = step.leaf;
+  if (leaf.cover) {  // the seeks of many rows cost more than one scan
+    const MatchStep scan = scan_instead_of(leaf, estimates_);
+    return s->rows * leaf.cost > scan.leaf.rows && join_leaf(g, scan, predicate_done, s);
+  }
   if (!options_.uses(Optimisation::kHashJoins) || !is_node_scan(leaf) || !s->top || builder_.few_rows_wanted() ||
       builder_.between_updates() || s->rows * leaf.rows < 1000)
     return false;
@@ -518,10 +529,7 @@ void MatchBuilder::emit_covering_seek(const QueryGraph& g, const LeafChoice& lea
   MatchStep seek{.leaf = leaf};
   seek.leaf.cover.reset();
   emit_leaf(g, seek, &sought);
-  const PlanOp scan = leaf.labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan;
-  emit_leaf(
-      g, {.leaf = {.op = scan, .node = leaf.node, .rows = estimates_.nodes_with(leaf.labels), .labels = leaf.labels}},
-      &scanned);
+  emit_leaf(g, scan_instead_of(leaf, estimates_), &scanned);
   auto* fallback = draft_.node<PlanFallback>(PlanFallback::kLabels);
   fallback->cover = *leaf.cover;
   emit_fallback(fallback, sought, scanned, s);

@@ -117,8 +117,15 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
   std::ranges::copy_if(wanted.ties, std::inserter(methods.ties, methods.ties.end()),
                        [&](Slot slot) { return g->introduced.contains(slot) && slot != entity; });
 
+  // Methods order the rows of an entity alike only if they list them all, which a page of a few of them cannot afford.
+  constexpr double kManyRows = 16;
+  const bool has_many_ties =
+      !wanted.of_page && !methods.ties.empty() &&
+      (std::ranges::any_of(g->edges, is_long_path) || methods.ordered.plan.rows > kManyRows * std::max(1.0, leaf.rows));
+  const bool stays_with_index = has_many_ties && is_expected_to_win && methods.ordered.has_small_regret;
+
   // A write holds what it reads, and an aggregation may only count the matches instead of listing them.
-  const bool tries_all = may_have_methods && !builder_.statement_writes() && !wanted.aggregated;
+  const bool tries_all = may_have_methods && !builder_.statement_writes() && !wanted.aggregated && !stays_with_index;
   if (tries_all) methods.candidates = candidates_for(entity, *g, wanted, *s);
   const bool is_filtered = !methods.candidates.empty() || has_filter(*g, leaf, s->bound);
   if (!is_expected_to_win && !(tries_all && is_filtered)) return false;
@@ -128,12 +135,10 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
   if (methods.sorted && !may_give_up && repeats_leaf(methods.sorted->steps, leaf)) methods.sorted.reset();
   if (methods.sorted && !methods.candidates.empty() && scan_for(entity, methods.sorted->steps) != nullptr)
     methods.sorted.reset();
-  methods.take_turns = is_filtered;
+  methods.take_turns = is_filtered && !stays_with_index;
 
-  // Methods order the rows of an entity alike only if they list them all, and its paths may be countless.
-  const bool has_long_ties = !wanted.of_page && !methods.ties.empty() && std::ranges::any_of(g->edges, is_long_path);
-  const bool has_rival = (methods.sorted || !methods.candidates.empty()) && (is_filtered || may_give_up);
-  if (!may_have_methods || !has_rival || (has_long_ties && is_expected_to_win && methods.ordered.is_safe)) {
+  const bool has_rival = (methods.sorted || !methods.candidates.empty()) && (methods.take_turns || may_give_up);
+  if (!may_have_methods || !has_rival) {
     if (methods.ordered.is_best) return false;  // the order is imposed on that plan later
     filters(g, &done->predicates, s, false);
     emit_streaming(g, methods.ordered.plan.steps, done, s);
@@ -230,7 +235,7 @@ void MatchBuilder::emit_methods(QueryGraph* g, const WantedOrder& wanted, PageMe
   }
   if (methods->take_turns) fallback->turns = turns_for(ordered.cost, right_cost);
   emit_fallback(fallback, left, right, s);
-  if (!wanted.of_page && !wanted.aggregated) put_in_order(order, methods->ties, s);
+  if (methods->take_turns && !wanted.of_page && !wanted.aggregated) put_in_order(order, methods->ties, s, false);
 }
 
 Turns MatchBuilder::turns_for(double left_cost, double right_cost) const {
@@ -258,8 +263,8 @@ PlanSort* MatchBuilder::emit_sort(PlanOp op, const std::vector<OrderKey>& keys, 
 }
 
 // A loop with SKIP needs one order for the rows of an entity, whichever plan finds them. Its first page may have no
-// SKIP, and gets that order too unless the entity has very many rows.
-void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s) {
+// SKIP, and gets that order too unless the entity's rows may be countless, and are very many.
+void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties, PlanStream* s, bool may_be_countless) {
   const size_t up_to_entity = keys.size();
   keys = with_ties(std::move(keys), ties, s->bound);
   const size_t provided = provide_order(s->top, keys);
@@ -267,7 +272,7 @@ void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties,
   PlanSort* sort = emit_sort(provided > 0 ? PlanOp::kPartialSort : PlanOp::kSort, keys, s);
   sort->ordered_keys = provided;
   sort->within_entity = provided >= up_to_entity;
-  sort->waits_briefly = sort->within_entity && !builder_.skip_follows();
+  sort->waits_briefly = may_be_countless && sort->within_entity && !builder_.skip_follows();
 }
 
 SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following) {

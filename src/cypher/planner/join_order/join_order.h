@@ -14,11 +14,12 @@ namespace graft::cypher {
 // A plan that finds the matches in the order of an ORDER BY, so that a LIMIT ends it early.
 struct OrderedStart {
   MatchState plan;
-  LeafChoice leaf;       // the step that has the order
-  double share = 1;      // of the plan's work that is expected to lead to the page
-  double cost = 0;       // of that share, and of the further conflicts
-  bool is_best = false;  // it is also the best plan for all matches
-  bool is_safe = false;  // it finds all matches, and does not cost much more than the best plan if it has to
+  LeafChoice leaf;                // the step that has the order
+  double share = 1;               // of the plan's work that is expected to lead to the page
+  double cost = 0;                // of that share, and of the further conflicts
+  bool is_best = false;           // it is also the best plan for all matches
+  bool is_safe = false;           // it finds all matches, and does not cost much more than the best plan if it has to
+  bool has_small_regret = false;  // all its rows cost a small multiple of the best plan's
 };
 
 // Made for one MATCH.

@@ -142,8 +142,8 @@ std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, co
       apply_step(g, {.leaf = leaf}, &next.plan);
       next.plan = continue_in_order(g, std::move(next.plan));
     }
-    next.is_safe = next.is_best || (leaf.unindexed == Unindexed::kNone && !leaf.may_fail &&
-                                    next.plan.cost <= kMaxRegret * (unordered.cost + unordered.rows));
+    next.has_small_regret = next.is_best || next.plan.cost <= kMaxRegret * (unordered.cost + unordered.rows);
+    next.is_safe = next.is_best || (leaf.unindexed == Unindexed::kNone && !leaf.may_fail && next.has_small_regret);
     const double more_conflicts = std::max(0.0, next.leaf.conflict_cost - unordered.conflict_cost) / start.runs;
     next.cost = inputs_.shaken(next.share * next.plan.cost * kIndexOrderCost + more_conflicts, next.plan.steps.size());
     if ((next.is_safe || !must_be_safe) && (!best || next.cost < best->cost)) best = std::move(next);

@@ -219,6 +219,7 @@ bool has_at_most_one_row(const PlanNode* plan) {
       case PlanOp::kNodeByIdSeek: return !n->as<PlanIdSeek>().many;
       case PlanOp::kNodeIndexSeek: return n->as<PlanIndexSeek>().unique && asks_for_one_key(n->as<PlanIndexSeek>());
       case PlanOp::kEagerAggregation: return n->as<PlanAggregation>().grouping.empty();
+      case PlanOp::kMemoize: break;  // it has the rows of its left side
       default:
         if (n->op == PlanOp::kApply ? !has_at_most_one_row(n->right) : !has_trait(*n, OperatorTraits::kNoRepeat))
           return false;
