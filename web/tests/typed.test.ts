@@ -48,6 +48,29 @@ describe.skipIf(!ready)('what the user has typed', () => {
     expect(await count('Once')).toBe(1);
   });
 
+  it('runs once after a double click, although it changes its own parameters', async () => {
+    await type(at.page, ':param once => 1\nCREATE (n:Single {x: $once}) RETURN count(n)');
+    await button('Run').dblclick({ delay: 75 });
+    await summary(at.page, '1 node created');
+    expect(await count('Single')).toBe(1);
+  });
+
+  it('is not offered again after a stop, if a part of it has been committed', async () => {
+    const batches = 'UNWIND range(1, 10000000000) AS i CALL () { CREATE (:Batch) } IN TRANSACTIONS OF 1 ROW';
+    await run(at.page, batches);
+    await expect.poll(() => count('Batch'), patient).toBeGreaterThan(0);
+    await button('Stop').click();
+    await at.page.getByText(/had committed|is not known/).waitFor();
+    expect(await button('Run it again').count()).toBe(0);
+  });
+
+  it('leaves no password under Recent that came by a parameter', async () => {
+    await run(at.page, ":param pw => 'hunter2hunter2'");
+    await expect.poll(storage, patient).toContain('hunter2');
+    await run(at.page, 'CREATE USER bob SET PASSWORD $pw');
+    await expect.poll(storage, patient).not.toContain('hunter2');
+  });
+
   it.each(['MATCH (n) DETACH DELETE n', "CALL db.stats.clear('QUERIES')"])(
     'is measured only after a question: %s',
     async (statement) => {

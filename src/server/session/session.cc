@@ -292,7 +292,7 @@ void Session::fail(const Error& symptom) {
   if (routing_.try_move_after(symptom)) return;
   const Error error = client_error(symptom);
   // The shell finds out by this refusal that a statement needs auto-commit mode, and then sends it again.
-  if (error.detail == ErrorDetail::kNeedsAutocommit) meter_.discard();
+  if (error.detail == ErrorDetail::kNeedsAutocommit && user_agent_.starts_with("lgraph_cli/")) meter_.discard();
   else meter_.failed(error.code, entry_.get(), last_request_);
   if (error.code == ErrorCode::kOverloaded)
     env::trace_limited(env::TraceLevel::kWarning, "server", "a queue is full, {} is refused: {}", channel_.peer(),

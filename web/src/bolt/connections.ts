@@ -3,7 +3,7 @@
 import neo4j, { type AuthTokenManager, type Record as Row, type ResultSummary, type Session } from 'neo4j-driver-lite';
 import { withoutMode } from '../cypher/script';
 import { decode } from './decode';
-import { isLostConnection, leaderIn, MovedError, UnansweredWrite } from './errors';
+import { isLostConnection, leaderIn, MovedError, NoAnswer, UnansweredWrite } from './errors';
 import { Link, within } from './link';
 
 export interface TokenSource {
@@ -47,6 +47,7 @@ export const explainPrefix = 'EXPLAIN ';
 export const passwordChange = 'CALL dbms.security.changePassword($current, $next)';
 
 const pollTime = 10_000; // ms
+const stopTime = 5000; // ms for the answer to a stop
 
 const failWrite = (error: unknown): never => {
   throw isLostConnection(error) ? new UnansweredWrite() : error;
@@ -66,6 +67,7 @@ export class Connections {
   private bookmarks: string[] = []; // of the last write: later reads, on any member, see at least that
   private login: Login;
   private tokenUser = '';
+  private isClosed = false;
   private passwordChange: Promise<unknown> = Promise.resolve();
 
   constructor(login: Login) {
@@ -108,13 +110,14 @@ export class Connections {
   private async replacePassword(current: string, next: string) {
     await this.write(system, passwordChange, { current, next });
     this.login = { address: this.home, user: this.user, password: next };
-    this.close();
+    this.disconnect();
     // A follower may not have applied it yet; it delays each refusal.
     const ping = () => this.ask(system, 'CALL db.ping()');
     await ping().catch(ping).catch(ping);
   }
 
   private link(address: string): Link {
+    if (this.isClosed) throw new NoAnswer();
     let link = this.links.get(address);
     if (!link || link.isGivenUp) {
       const { login } = this;
@@ -156,21 +159,25 @@ export class Connections {
     const link = this.link(address);
     const session = this.session(link, mode, database);
     let close: Promise<void> | undefined;
-    const stop = () => void (close ??= session.close().catch(() => {}));
-    const answered = new Promise<ResultSummary>((resolve, reject) => {
-      session.run(text, parameters, { metadata: config?.metadata, timeout: config?.timeout }).subscribe({
-        onKeys: (keys) => to.keys?.(keys),
-        onNext: (row: Row) => link.isGivenUp || to.row([...row.values()].map(decode)),
-        onCompleted: resolve,
-        onError: reject,
-      });
+    const end = () => void (close ??= session.close().catch(() => {}));
+    const { promise: answered, resolve, reject } = Promise.withResolvers<ResultSummary>();
+    // The driver may never settle a result whose session is closed while its rows arrive.
+    const stop = () => {
+      end();
+      setTimeout(() => reject(new NoAnswer()), stopTime);
+    };
+    session.run(text, parameters, { metadata: config?.metadata, timeout: config?.timeout }).subscribe({
+      onKeys: (keys) => to.keys?.(keys),
+      onNext: (row: Row) => link.isGivenUp || to.row([...row.values()].map(decode)),
+      onCompleted: resolve,
+      onError: reject,
     });
     const done = link
       .wait(config?.limit ? within(config.limit, answered) : answered)
       .catch((error) => (mode === 'WRITE' ? failWrite(error) : Promise.reject(error)))
       .finally(() => {
         if (mode === 'WRITE') this.bookmarks = session.lastBookmarks();
-        stop();
+        end();
       });
     return { done, stop };
   }
@@ -247,7 +254,13 @@ export class Connections {
     }
   }
 
+  // Requests that are under way must not log in again as this user.
   close() {
+    this.isClosed = true;
+    this.disconnect();
+  }
+
+  private disconnect() {
     for (const link of this.links.values()) link.giveUp();
     this.links.clear();
   }

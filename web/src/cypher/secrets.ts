@@ -2,7 +2,8 @@
 import { tokenize } from './tokens';
 
 // Whether the text may hold a password. The test is generous, because a mistyped statement holds one too.
-export const isSecret = (text: string): boolean => /password|createUser/i.test(text);
+export const isSecret = (text: string): boolean =>
+  /password|createUser|\b(CREATE|ALTER|REPLACE)\s+(CURRENT\s+)?USER\b/i.test(text);
 
 // A statement that takes its password from a parameter has neither a string nor a comment that could hold one.
 export const mayQuoteSecret = (text: string): boolean =>

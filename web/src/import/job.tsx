@@ -1,7 +1,7 @@
 // Shows the progress and the outcome of an import.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { go } from '../app/routes';
-import { connections } from '../app/session';
+import { connections, session } from '../app/session';
 import { Cypher } from '../cypher/highlight';
 import { database as chosen, refreshDatabase } from '../database/state';
 import { readWindow } from '../history/source';
@@ -63,10 +63,11 @@ export const JobView = ({ job, ended, back }: Props) => {
   const wanted = useRef<'on' | 'stop' | 'closed'>('on');
   // A batch that is under way is awaited, so that the account is exact.
   const start = async () => {
+    const own = connections();
     const write: Write = async (statement, parameters, range) => {
       job.tag ??= await newTag(database);
       const metadata = { import: range ? `${file}, ${range}` : file, importId: job.tag.importId };
-      return connections().write(database, statement, parameters, metadata);
+      return own.write(database, statement, parameters, metadata);
     };
     const batches = importRows(script, rows, write, account);
     let last = account;
@@ -79,6 +80,7 @@ export const JobView = ({ job, ended, back }: Props) => {
     }
     removeEventListener('beforeunload', askBeforeLeaving);
     setRunning(false);
+    if (session.peek()?.connections !== own) return; // the user has signed out
     void refreshDatabase();
     if ((wanted.current as string) === 'closed') openDialog('The end of an import', <JobView job={job} ended={last} />);
   };

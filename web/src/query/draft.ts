@@ -17,11 +17,11 @@ export const keepDraft = (): void => {
   const draft = text.peek();
   const isListed = [...history.peek(), ...saved.peek()].some((entry) => entry.text === draft);
   if (!session.peek() || !draft.trim() || draft === given || isListed) return;
-  remember({ text: draft, at: Date.now(), isDraft: true });
+  const obstacle = isSecret(draft) ? 'it may hold a password' : 'the browser’s storage is full or switched off';
   toast(
-    isSecret(draft)
-      ? 'The editor’s earlier text is not kept, because it may hold a password.'
-      : 'The editor’s earlier text is under Recent.',
+    remember({ text: draft, at: Date.now(), isDraft: true })
+      ? 'The editor’s earlier text is under Recent.'
+      : `The editor’s earlier text is not kept, because ${obstacle}.`,
   );
 };
 

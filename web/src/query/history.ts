@@ -3,6 +3,7 @@ import { effect } from '@preact/signals';
 import { session, userSignal } from '../app/session';
 import { discard, load, onStoredElsewhere, store } from '../app/storage';
 import { isSecret, mayQuoteSecret, withoutPasswords } from '../cypher/secrets';
+import { parametersOf } from '../cypher/tokens';
 
 export interface Entry {
   text: string;
@@ -40,11 +41,18 @@ effect(() => {
   reload();
 });
 
-export const remember = (entry: Entry): void => {
-  if (isSecret(entry.text)) return;
+// Whether `text` is a command that may have set one of the statement's parameters.
+const setsParameterOf = (statement: string, text: string): boolean =>
+  /^\s*:params?\b/m.test(text) && parametersOf(statement).some((name) => text.includes(name));
+
+// Returns whether the entry is stored.
+export const remember = (entry: Entry): boolean => {
   reload();
-  history.value = [entry, ...history.peek().filter((old) => old.text !== entry.text)].slice(0, most);
-  store(keyOf('history'), history.peek());
+  const hasSecret = isSecret(entry.text);
+  history.value = hasSecret
+    ? history.peek().filter((old) => !setsParameterOf(entry.text, old.text))
+    : [entry, ...history.peek().filter((old) => old.text !== entry.text)].slice(0, most);
+  return store(keyOf('history'), history.peek()) && !hasSecret;
 };
 
 // Replaces no other query: a title that is taken gets a number. Returns the title, or throws if nothing was saved.

@@ -316,7 +316,7 @@ const Waiting = ({ since }: { since: number }) => {
   );
 };
 
-const Stopped = ({ script, range, where, part, isAnnounced, outcome }: Phase & { name: 'stopped' }) => {
+const Stopped = ({ script, range, where, part, isAnnounced, outcome, mayGoOn }: Phase & { name: 'stopped' }) => {
   const { total } = progress.value;
   return (
     <div class="waiting">
@@ -325,7 +325,7 @@ const Stopped = ({ script, range, where, part, isAnnounced, outcome }: Phase & {
         {total > 1 && `${number(part)} of ${plural(total, 'statement')} took effect. About the one that was stopped: `}
         {outcome ?? 'The server has been told to end it. Its answer will tell what was committed.'}
       </p>
-      {outcome && part < total && (
+      {mayGoOn && part < total && (
         <Button icon="play" onClick={() => run(script, { range, where, first: part, isAnnounced })}>
           {part ? `Run from statement ${part + 1}` : 'Run it again'}
           {inOther(where)}

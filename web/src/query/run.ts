@@ -10,7 +10,7 @@ import { checkDatabase, database, refreshDatabase, resolve } from '../database/s
 import { GraphData } from '../graph/data';
 import { readHomes } from '../graph/homes';
 import { act } from '../ui/act';
-import { say } from '../ui/overlay';
+import { say, toast } from '../ui/overlay';
 import { plural } from '../ui/text';
 import { runCommand } from './commands';
 import { askConsent } from './consent';
@@ -29,7 +29,7 @@ export type Phase =
   | { name: 'idle' }
   | ({ name: 'running'; since: number; part: number; isAnnounced?: boolean } & Placed)
   | ({ name: 'failed'; failure: Failure; wrote: boolean; part: number } & Placed)
-  | ({ name: 'stopped'; part: number; isAnnounced?: boolean; outcome?: string } & Placed);
+  | ({ name: 'stopped'; part: number; isAnnounced?: boolean; outcome?: string; mayGoOn?: boolean } & Placed);
 
 export const phase = userSignal<Phase>({ name: 'idle' });
 export const result = userSignal<Result | null>(null);
@@ -76,7 +76,9 @@ interface Options {
 // meanwhile; only its own `:use` moves it.
 export const run = (script: string, options: Options = {}): Promise<void> => {
   const { range, first = 0, where = database.value } = options;
-  const key = JSON.stringify([where, script.slice(range?.from, range?.to), first, typedParameters()]);
+  // A script's commands may change the database and the parameters before a repetition arrives.
+  const setting = split(script, range).some(isCommand) ? [] : [where, typedParameters()];
+  const key = JSON.stringify([script.slice(range?.from, range?.to), first, setting]);
   return act(key, (release) => runParts(script, { ...options, first, where }, release));
 };
 
@@ -95,10 +97,17 @@ const runParts = async (script: string, options: Options & { first: number; wher
   const parts = split(script, range);
   const asked = script.slice(range?.from, range?.to);
   if (first >= parts.length || !session.value) return release();
+  if (!isAnnounced && phase.value.name === 'running' && (underWay?.next.wrote || progress.value.total > 1)) {
+    toast('A write or a script is still running. Wait for it, or stop it first.');
+    return release();
+  }
   stop();
-  if (!range) markAsRun(script);
   const number = ++current;
   const [since, at] = [performance.now(), Date.now()];
+  const note = (outcome: { ms?: number; failed?: boolean }) => {
+    if (!range) markAsRun(script);
+    remember({ text: asked, at, ...outcome });
+  };
   let { where } = options;
   let wrote = false;
   progress.value = { ...(first ? progress.value : { id: number, results: [] }), total: parts.length, done: first };
@@ -110,7 +119,7 @@ const runParts = async (script: string, options: Options & { first: number; wher
     try {
       await execute(next, number, last, options);
       if (number !== current) {
-        if (next.wrote) settleStop(number, part + 1, 'It had committed before the stop reached it.');
+        if (next.wrote) settleStop(number, part + 1, 'It had committed before the stop reached it.', true);
         break;
       }
       where = next.database;
@@ -118,17 +127,19 @@ const runParts = async (script: string, options: Options & { first: number; wher
       if (!last) continue;
       if (next.clears) phase.value = { name: 'idle' };
       else finish(next, show);
-      remember({ text: asked, at, ms: performance.now() - since });
+      note({ ms: performance.now() - since });
     } catch (error) {
       const failure = inScript(readFailure(error), script, next);
       if (number !== current) {
-        if (next.wrote) settleStop(number, part, consequenceOf(failure, true));
+        // The rows of a write leave the server only after a commit.
+        const effect = next.rows.length ? 'partial' : (failure.effect ?? 'none');
+        if (next.wrote) settleStop(number, part, consequenceOf({ ...failure, effect }, true), effect === 'none');
         break;
       }
       phase.value = { name: 'failed', script, range, where, failure, wrote: next.wrote, part };
       say(failure.message);
       void checkDatabase();
-      remember({ text: asked, at, failed: true });
+      note({ failed: true });
       break;
     } finally {
       wrote ||= next.wrote;
@@ -146,9 +157,9 @@ const record = (next: Result, part: number) => {
 };
 
 // A write may commit while the stop is on its way, so only the server's answer tells where the run can go on.
-const settleStop = (number: number, part: number, outcome: string) => {
+const settleStop = (number: number, part: number, outcome: string, mayGoOn: boolean) => {
   if (current !== number + 1 || phase.value.name !== 'stopped') return;
-  phase.value = { ...phase.value, part, outcome };
+  phase.value = { ...phase.value, part, outcome, mayGoOn };
   progress.value = { ...progress.value, done: part };
 };
 
@@ -181,9 +192,10 @@ const execute = async (next: Result, number: number, visible: boolean, { show, i
   next.ms = ms;
 };
 
-// Ends a run without a trace, so that the last result is shown again.
+// Ends a run without a trace, so that the last result is shown again. A script that has begun says how far it came.
 const withdraw = (number: number) => {
   if (number !== current) return;
+  if (progress.value.done > 0) return stop();
   current++;
   phase.value = { name: 'idle' };
 };
@@ -283,7 +295,8 @@ export const setGraph = (shown: Result, graph: GraphData) => {
 export const stop = (): void => {
   if (phase.value.name !== 'running') return;
   current++;
-  phase.value = { ...phase.value, name: 'stopped', outcome: underWay?.next.wrote ? undefined : 'It wrote nothing.' };
+  const ofRead = !underWay?.next.wrote && { outcome: 'It wrote nothing.', mayGoOn: true };
+  phase.value = { ...phase.value, name: 'stopped', ...ofRead };
   say('Stopped.');
   underWay?.release();
   stream?.stop();
