@@ -173,7 +173,8 @@ Status serve(const ParsedConfig& parsed, const ServingMode& mode, ExtendRegistry
   // A clean stop removes the pid file. Unlike a signal handler, this sign also reveals the OOM killer and a power cut.
   if (const Result<bool> left = env::PosixFileSystem().exists(pid_path(config)); left.ok() && *left)
     server.report_crash();
-  GRAFT_TRY(server.start(from_environment("GRAFT_PASSWORD", kDefaultPassword)));
+  // The environment of a program that opens a directory may have the password of another server.
+  GRAFT_TRY(server.start(holders != nullptr ? kDefaultPassword : from_environment("GRAFT_PASSWORD", kDefaultPassword)));
   if (folder == nullptr) GRAFT_TRY(note_whether_openable(config));
   prepare_crash_announcer(config);
   GRAFT_TRY_ASSIGN(pid_file, env::claim_pid_file(pid_path(config)));
@@ -312,6 +313,9 @@ Status serve_opened(env::Holders& holders, ExtendRegistry extend) {
 int hold_directory(const std::string& directory, ExtendRegistry extend) {
   if (const std::string problem = unexpanded_path_problem(directory); !problem.empty())
     return complain(fmt::format("cannot open {}: {}.", directory, problem));
+  if (directory.contains("://"))
+    return complain(
+        fmt::format("cannot open {}: it is a URI. Give a directory, or connect to that server.", directory));
   const Status held = env::hold_shared_server(
       directory, {.serve = [extend](env::Holders& holders) { return serve_opened(holders, extend); },
                   .announce = [](env::SharedPorts ports) { return announce("127.0.0.1", ports, /*tls=*/false); }});

@@ -365,7 +365,10 @@ Status Server::check_page_origin(std::string_view origin, std::string_view host)
 Status Server::check_account(const std::string& peer) const {
   const std::array<uint16_t, 2> ports{config_.bolt_port, config_.port};
   // A connection that was reset before it was accepted has no address, but its requests can still be read.
-  const bool is_from_other_machine = peer.contains(':') && !env::is_loopback(env::ip_of_peer(peer));
+  // And a program on this machine may choose any of the machine's addresses as its own.
+  const std::string ip = env::ip_of_peer(peer);
+  const bool is_from_other_machine = peer.contains(':') && !env::is_loopback(config_.host) && !env::is_loopback(ip) &&
+                                     !std::ranges::contains(platform_.local_addresses(), ip);
   if (is_from_other_machine || platform_.is_own_account(peer, ports)) return {};
   return Error{ErrorCode::kForbidden,
                "This server has no login, and belongs to another account of the machine, or cannot tell your account. "

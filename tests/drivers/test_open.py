@@ -16,7 +16,8 @@ from opened import ask, end_servers, graft, processes_in, servers_in, signal_ser
 
 CAPTURE = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, "start_new_session": True}
 COUNT = "MATCH (n) RETURN count(n)"
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account, or namespaces")
+HAS_NAMESPACES = subprocess.run("unshare --mount --net ip link", shell=True, check=False, **CAPTURE).returncode == 0
+needs_root = pytest.mark.skipif(not HAS_NAMESPACES, reason="needs root, for a second account and for namespaces")
 
 
 @pytest.fixture(autouse=True)
@@ -173,6 +174,26 @@ def test_other_accounts_are_refused(data):
     end_servers(data)
     shutil.chown(data, "nobody")
     assert_refused(data, "another account")
+
+
+@needs_root
+@pytest.mark.parametrize("flags", ["--temporary", "--open data", "--temporary --host 0.0.0.0"])
+def test_another_account_is_refused_from_every_address_of_the_machine(data, flags):
+    own_network = f'ip link set lo up && ip address add 10.9.0.1/32 dev lo && exec "$0" {flags}'
+    with subprocess.Popen(["unshare", "--net", "sh", "-c", own_network, PROGRAM], cwd=data.parent, **CAPTURE) as it:
+        port = next(line for line in it.stderr if line.startswith("Graft Browser")).split(":")[-1].strip()
+        request = [*http_query(f"http://127.0.0.1:{port}"), "--interface", "10.9.0.1"]
+        answers = [
+            run("nsenter", "-t", str(it.pid), "--net", "--setuid", user, *request).stdout for user in ("0", "4242")
+        ]
+        it.terminate()
+    assert "[[42]]" in answers[0] and "another account" in answers[1]
+
+
+def test_a_wrong_path_is_not_copied_as_an_empty_graph(data):
+    for command in (["lgraph_export"], ["lgraph_backup", "create"]):
+        done = run(PROGRAM.parent / command[0], *command[1:], "--open", data, "--to", data.parent / "copy")
+        assert done.returncode != 0 and "no data" in done.stderr and not data.exists()
 
 
 @needs_root

@@ -20,7 +20,9 @@ bool ClusterWatch::refresh(const AppliedPoint& point) {
   if (point.version.cancelled()) return false;  // damaged pages read as absent
   last_sum_ = sum;
   std::string remark = address_remark(cluster.members);
-  if (!remark.empty() && remark != remark_) env::trace(env::TraceLevel::kWarning, "replica", "{}", remark);
+  const bool corrects_itself = cluster.members.size() == 1;  // see on_leadership()
+  if (!remark.empty() && remark != remark_ && !corrects_itself)
+    env::trace(env::TraceLevel::kWarning, "replica", "{}", remark);
   remark_ = std::move(remark);
   chain_.set_format(std::min(cluster.format, kNewestFormat));  // with a newer one, this member is about to halt
   board_.set_cluster(std::move(cluster), remark_);

@@ -92,7 +92,8 @@ Result<raft::MemberId> claim_working_directory(env::FileSystem& files, bool was_
   if (members > 1 || (members == 0 && identity && identity->founders.size() > 1)) return member_is_not_openable();
   if (identity && !is_openable) {
     return not_openable(
-        "a configured server has served it last, and opening it would bypass that server's logins. Use that server's "
+        "a configured server has served it last, or an older version, and opening it would bypass that server's "
+        "logins. Use that server's "
         "URI. To give up the logins, stop the server, and run `lgraph_server --temporary --directory DIRECTORY` once");
   }
   GRAFT_TRY(is_openable ? check_openable_file(files) : check_unserved_directory(files));

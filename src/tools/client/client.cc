@@ -44,7 +44,7 @@ Result<Client> Client::connect(const Target& given, Mode mode) {
   if (!given.directory.empty()) {
     // A token or a certificate in the environment is meant for another server.
     target = {.user = given.user, .database = given.database, .allow_stale = given.allow_stale};
-    GRAFT_TRY_ASSIGN(target.uri, env::open_directory(given.directory));
+    GRAFT_TRY_ASSIGN(target.uri, env::open_directory(given.directory, /*needs_data=*/mode == Mode::kRead));
   }
   GRAFT_TRY_ASSIGN(Uri uri, parse_uri(target.uri));
   if (target.certificate.chain.empty() && !target.certificate.key.empty())

@@ -53,7 +53,12 @@ Result<pid_t> spawn_holder(const std::string& directory, Descriptor output, Desc
 
 }  // namespace
 
-Result<std::string> open_directory(const std::string& directory) {
+Result<std::string> open_directory(const std::string& directory, bool needs_data) {
+  std::error_code unreadable;  // the holder gives the reason
+  if (needs_data &&
+      (!std::filesystem::exists(directory, unreadable) || std::filesystem::is_empty(directory, unreadable)) &&
+      !unreadable)
+    return Error{ErrorCode::kInvalidArgument, fmt::format("cannot open {}: it has no data. Check the path", directory)};
   GRAFT_TRY_ASSIGN(HolderPipe output, make_holder_pipe());
   GRAFT_TRY_ASSIGN(HolderPipe errors, make_holder_pipe());
   GRAFT_TRY_ASSIGN(const pid_t holder, spawn_holder(directory, std::move(output.writer), std::move(errors.writer)));
