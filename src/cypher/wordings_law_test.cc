@@ -33,8 +33,8 @@ std::vector<std::string> graph_of_documents() {
        "125 END}) CREATE (:Doc {id: i, at: i / 2, owner: 3 + i % 997})-[:IN]->(f)"),
       "UNWIND range(0, 19) AS i CREATE (:Group {id: i})",
       "MATCH (g:Group WHERE g.id >= 10) MATCH (p:Group {id: g.id - 10}) CREATE (g)-[:MEMBER]->(p)",
-      "UNWIND range(0, 999) AS i MATCH (g:Group {id: CASE WHEN i < 3 THEN 10 + i ELSE 13 + i % 7 END}) "
-      "CREATE (:User {id: i})-[:MEMBER]->(g)",
+      ("UNWIND range(0, 999) AS i MATCH (g:Group {id: CASE WHEN i < 3 THEN 10 + i ELSE 13 + i % 7 END}) "
+       "CREATE (:User {id: i})-[:MEMBER]->(g)"),
       ("UNWIND [[0, 0], [1, 2], [2, 156], [3, 7], [4, 8], [5, 40], [6, 3]] AS right MATCH (g:Group {id: right[0]}), "
        "(f:Folder {id: right[1]}) CREATE (g)-[:ALLOW]->(f)"),
       "MATCH (g:Group WHERE g.id < 2), (f:Folder {id: 60}) CREATE (g)-[:DENY]->(f)",

@@ -34,6 +34,8 @@ class SeekFallback final : public Operator {
  private:
   void start() override {
     seeks_ = plan_.reason != PlanFallback::kLabels || cover_.holds();
+    // Seeks that find nothing have no hits, and a run with many of them has to be corrected like any other.
+    if (seeks_ && plan_.cover.covering.size() > 1) hit(plan_.cover.covering.size());
     if (seeks_) left().open(argument());
     else other_.open(right(), argument());
   }

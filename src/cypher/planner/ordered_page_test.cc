@@ -53,8 +53,8 @@ TEST_F(OrderedPages, ALoopWithSkipSeesEachRowOnceWhicheverMethodWins) {
   for (const std::string text :
        {"MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.id < 60 RETURN p.id ORDER BY p.day DESC",
         "MATCH (:Tag {id: 1})<-[:HAS]-(p:Post)-[:HAS]->(t) WHERE p.id < 90 RETURN p.id, t.id ORDER BY p.day",
-        "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.kind IN [2, 0] AND p.id < 90 RETURN p.id ORDER BY p.day "
-        "DESC",
+        ("MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.kind IN [2, 0] AND p.id < 90 RETURN p.id ORDER BY p.day "
+         "DESC"),
         "MATCH (:Reader {id: 0})-[:FOLLOWS]->(p:Post) WHERE p.day IN [1, 3, 4] RETURN p.id ORDER BY p.day DESC",
         ("MATCH (p:Post)-[:HAS]->(t) WHERE p.id < 30 AND EXISTS { (:Reader {id: 0})-[:FOLLOWS]->(p) } "
          "RETURN p.id, t.id ORDER BY p.day")}) {

@@ -119,9 +119,12 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
 
   // Methods order the rows of an entity alike only if they list them all, which a page of a few of them cannot afford.
   constexpr double kManyRows = 16;
-  const bool has_many_ties =
-      !wanted.of_page && !methods.ties.empty() &&
-      (std::ranges::any_of(g->edges, is_long_path) || methods.ordered.plan.rows > kManyRows * std::max(1.0, leaf.rows));
+  const auto is_node = [&](Slot slot) { return std::ranges::contains(g->nodes, slot); };
+  const bool may_be_product = std::ranges::count_if(methods.ties, is_node) > 1 && g->edges.size() > 1 &&
+                              !has_subqueries(*g) && wanted.later_filters.empty();
+  const bool has_many_ties = !wanted.of_page && !methods.ties.empty() &&
+                             (may_be_product || std::ranges::any_of(g->edges, is_long_path) ||
+                              methods.ordered.plan.rows > kManyRows * std::max(1.0, leaf.rows));
   const bool stays_with_index = has_many_ties && is_expected_to_win && methods.ordered.has_small_regret;
 
   // A write holds what it reads, and an aggregation may only count the matches instead of listing them.

@@ -20,9 +20,9 @@ std::vector<IdentifierCharacter> identifier_characters(std::string_view text) {
   for (size_t at = 0; at < text.size();) {
     const size_t begin = at;
     UChar32 c = 0;
-    U8_NEXT_OR_FFFD(text.data(), at, text.size(), c);
+    U8_NEXT_OR_FFFD(text.data(), at, text.size(), c);  // NOLINT(bugprone-inc-dec-in-conditions): in ICU's macro
     if ((U_GET_GC_MASK(c) & U_GC_M_MASK) != 0 && !characters.empty()) {
-      characters.back().bytes = {characters.back().bytes.data(), text.data() + at};
+      characters.back().bytes = {characters.back().bytes.begin(), text.begin() + at};
       continue;
     }
     const auto letter = u_isupper(c) != 0 ? kCapital : kSmall;
