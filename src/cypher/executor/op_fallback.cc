@@ -15,6 +15,7 @@
 #include "cypher/executor/scheduler.h"
 #include "cypher/plan/label_cover.h"
 #include "cypher/plan/operator_traits.h"
+#include "graph/value/made_entities.h"
 
 namespace graft::cypher {
 namespace {
