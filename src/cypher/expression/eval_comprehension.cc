@@ -7,7 +7,6 @@
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/repeated_search.h"
 #include "cypher/functions/operators.h"
-#include "cypher/plan/expression_traits.h"
 
 namespace graft::cypher {
 
@@ -136,9 +135,12 @@ class ListOverlap final : public Evaluator {
   static bool covers(const Expr& e) {
     if ((e.kind != ExprKind::kAny && e.kind != ExprKind::kNone) || e.children[1]->kind != ExprKind::kIn) return false;
     const Expr &item = *e.children[1]->children[0], &list = *e.children[1]->children[1];
-    const bool is_given = is_one_of(e.children[0], {ExprKind::kParameter, ExprKind::kLiteral, ExprKind::kVariable});
-    return is_given && item.kind == ExprKind::kVariable && item.slot == e.slot && list.kind == ExprKind::kProperty &&
-           is_property_chain(&list) && !may_read(list, e.slot);
+    const ExprKind given = e.children[0]->kind;
+    const Expr* owner = &list;
+    while (owner->kind == ExprKind::kProperty) owner = owner->children[0];
+    return (given == ExprKind::kParameter || given == ExprKind::kLiteral || given == ExprKind::kVariable) &&
+           item.kind == ExprKind::kVariable && item.slot == e.slot && owner != &list &&
+           owner->kind == ExprKind::kVariable && owner->slot != e.slot;
   }
 
   ListOverlap(Compiler& compiler, const Expr& e)
