@@ -173,6 +173,7 @@ describe.skipIf(!ready)('databases in the page', () => {
     await click('New user');
     await dialog().getByLabel('Name', { exact: true }).fill(name);
     await dialog().getByLabel('Password').fill("it's a secret");
+    await dialog().getByLabel('Type it again').fill("it's a secret");
     await page.getByLabel('To be changed').uncheck();
     await page.getByRole('checkbox', { name: 'sellers' }).check();
     await page.getByLabel('Home database').fill('nowhere');
@@ -218,6 +219,7 @@ describe.skipIf(!ready)('databases in the page', () => {
   it('changes, suspends and drops a user, and drops a role', async () => {
     await menu(name, 'New password');
     await page.getByRole('textbox', { name: 'New password' }).fill('for one day');
+    await dialog().getByLabel('Type it again').fill('for one day');
     await page.getByLabel('Type it again').fill('for one day');
     await confirm('Set the password');
     await menu(name, 'Suspend');
