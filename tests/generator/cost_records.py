@@ -99,7 +99,11 @@ def cost_of(plan: dict[str, Any]) -> Cost:
     hits, rows = plan["args"].get("DbHits", 0), plan["args"].get("Rows", 0)
     has_scanned = hits + rows > 0 and SCANS.search(plan["operatorType"]) is not None
     own = Cost(hits + plan["args"].get("AbandonedDbHits", 0), rows, int(has_scanned))
-    return Cost(*map(sum, zip(own, *map(cost_of, plan.get("children", [])), strict=True)))
+    children = [cost_of(child) for child in plan.get("children", [])]
+    if plan["operatorType"].startswith("Fallback"):  # a transaction holds only the reads of the side that has won
+        loser = 0 if plan["children"][1]["args"].get("Rows", 0) > 0 else 1
+        children[loser] = children[loser]._replace(scans=0)
+    return Cost(*map(sum, zip(own, *children, strict=True)))
 
 
 class Meter:

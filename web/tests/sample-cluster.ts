@@ -192,7 +192,8 @@ export class Sample {
     if (text.startsWith('SHOW CONSTRAINTS')) return table(['label', 'key'], [['Apple', 'name']]);
     if (text.includes('AS forGraftPage')) return table(['forGraftPage'], []);
     if (text.includes('elementId(n) = $id')) {
-      const near = links.filter((l) => l.fields[6] === parameters.id || l.fields[7] === parameters.id);
+      const known = (parameters.known ?? []) as unknown[];
+      const near = links.filter((l) => l.fields.slice(6).includes(parameters.id as string) && !known.includes(l.fields[5]));
       return table(
         ['r', 'm'],
         near.map((l) => [l, nodes[(l.fields[6] === parameters.id ? l.fields[2] : l.fields[1]) as number]]),

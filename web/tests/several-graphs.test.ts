@@ -41,24 +41,24 @@ describe.skipIf(!ready)('several databases', () => {
   const waitingIds = () =>
     at.ask(`SHOW TRANSACTIONS YIELD transactionId, currentQuery WHERE currentQuery = '${waiting}'`);
 
-  it('repeats a stopped script in the database where it began', async () => {
+  it('continues a stopped script in the database where it began', async () => {
     await choose('north');
     await run(at.page, `CREATE (:Step); ${waiting}`);
     await expect.poll(waitingIds, patient).toHaveLength(1);
     await choose('south');
     await at.page.getByRole('button', { name: /^Stop/ }).first().click();
     await expect.poll(waitingIds, patient).toHaveLength(0);
-    await button('Run it again in “north”').click();
+    await button('Run from statement 2 in “north”').click();
     await expect.poll(waitingIds, patient).toHaveLength(1);
     await at.page.getByRole('button', { name: /^Stop/ }).first().click();
-    expect([await steps('north'), await steps('south')]).toEqual([2, 0]);
+    expect([await steps('north'), await steps('south')]).toEqual([1, 0]);
   });
 
   it('corrects a name in the database of the failed statement', async () => {
     await run(at.page, ':use north;\nCREATE (step:Step) RETURN stepp');
     await at.page.getByRole('button', { name: 'Use “step” and run' }).click();
     await summary(at.page, '1 node, 0 relationships');
-    expect([await steps('north'), await steps('south')]).toEqual([3, 0]);
+    expect([await steps('north'), await steps('south')]).toEqual([2, 0]);
   });
 
   it('expands and edits each node of a union in its own database', async () => {

@@ -237,6 +237,10 @@ void MatchBuilder::emit_methods(QueryGraph* g, const WantedOrder& wanted, PageMe
     right_cost = methods->sorted ? std::min(right_cost, listed_cost) : listed_cost;
   }
   if (methods->take_turns) fallback->turns = turns_for(ordered.cost, right_cost);
+  // Matches often lie later in an index than expected, and a sort of all matches returns nothing before its end.
+  if (fallback->turns && fallback->turns->first == 0 && methods->candidates.empty() && options_.shake == 0)
+    fallback->turns->head_start =
+        std::max(fallback->turns->head_start, static_cast<uint64_t>(std::min(1e18, right_cost)));
   emit_fallback(fallback, left, right, s);
   if (methods->take_turns && !wanted.of_page && !wanted.aggregated) put_in_order(order, methods->ties, s, false);
 }

@@ -62,13 +62,15 @@ def test_statements_count_together_without_their_values(session):
     assert "planted" not in shown and "77123" not in shown and "2031" not in shown
 
 
-def test_a_statement_that_is_sent_again_in_autocommit_mode_counts_once(session):
+@pytest.mark.parametrize(("agent", "counts"), [("lgraph_cli/1.0", (1, 0)), ("application/1.0", (2, 1))])
+def test_a_statement_that_the_shell_sends_again_in_autocommit_mode_counts_once(server, database, agent, counts):
     batched = "UNWIND [1, 2] AS i CALL (i) { CREATE (:Batch) } IN TRANSACTIONS"
-    with pytest.raises(neo4j.exceptions.Neo4jError), session.begin_transaction() as tx:
-        tx.run(batched).consume()
-    session.run(batched).consume()
-    [row] = [row for query, row in by_query(session).items() if "IN TRANSACTIONS" in query]
-    assert (row["calls"], row["errors"]) == (1, 0)
+    with server.driver(user_agent=agent) as driver, driver.session(database=database) as session:
+        with pytest.raises(neo4j.exceptions.Neo4jError), session.begin_transaction() as tx:
+            tx.run(batched).consume()
+        session.run(batched).consume()
+        [row] = [row for query, row in by_query(session).items() if "IN TRANSACTIONS" in query]
+    assert (row["calls"], row["errors"]) == counts
 
 
 def test_errors_open_results_and_memory_are_counted(session):

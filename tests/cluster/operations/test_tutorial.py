@@ -127,7 +127,7 @@ def test_the_demonstration_leaves_the_default_database_alone(clone):
 
 def test_the_readme(clone):
     follow(README, clone)
-    (program,) = PYTHON_BLOCK.findall(README)
+    (program,) = (block for block in PYTHON_BLOCK.findall(README) if "GraphDatabase" in block)
     done = subprocess.run([ROOT / ".venv/bin/python", "-c", program], capture_output=True, text=True, check=False)
     assert done.stdout == re.search(r"print.*# (.*\n)", program)[1], done.stderr
 
