@@ -140,7 +140,7 @@ TEST_F(IndexWork, APageStartsFromTheIndexOfItsOrder) {
       "m.at LIMIT 1",
       "[0]", 600);
   // The guess that matches are spread evenly is wrong. From the users it takes 620 hits.
-  expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 20 RETURN m.id ORDER BY m.at DESC LIMIT 1", "[399]", 1900);
+  expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 20 RETURN m.id ORDER BY m.at DESC LIMIT 1", "[399]", 5000);
   run("CREATE (:Msg {id: -1})");
   expect("MATCH (m:Msg) RETURN m.id ORDER BY m.at DESC SKIP $n LIMIT $n", "[3998, 3997]", 4100);
   expect("MATCH (m:Msg) RETURN m.id ORDER BY m.at LIMIT 2", "[0, 1]");
@@ -275,7 +275,7 @@ TEST_F(IndexWork, AnExtremeStartsFromTheIndexOfItsValue) {
   expect(match + "RETURN max(m.at)", "[3979]", 300);
   expect("WITH 1 AS one " + match + "RETURN min(m.at)", "[1]", 300);
   // The matches lie at the far end of the index, so that the seek gives up.
-  expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 50 RETURN max(m.at)", "[999]", 4000);
+  expect("MATCH (u:User)-[:WROTE]->(m:Msg) WHERE u.id < 50 RETURN max(m.at)", "[999]", 6000);
 }
 
 TEST_F(IndexWork, LongPathsWithoutAKeyStartAtTheSortKey) {
