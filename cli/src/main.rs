@@ -1,6 +1,7 @@
 //! lgraph_cli: Graft's command-line client, interactive and for scripts.
 
 mod bolt;
+mod many;
 mod open;
 mod options;
 mod print;
@@ -11,14 +12,16 @@ mod style;
 mod terminal;
 
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::process::ExitCode;
 
 use bolt::client::Client;
 use bolt::connection::{CONNECT_MS, Login};
 use bolt::failure::Failure;
 use options::{Options, Wish};
+use print::output::Format;
 use shell::session::Session;
+use statement::Piece;
 use terminal::INTERRUPTED;
 
 const LOGIN_TRIES: usize = 3;
@@ -50,8 +53,22 @@ fn run(mut options: Options) -> ExitCode {
             Err(error) => return wrong_use(&format!("{path}: {error}")),
         }
     }
-    let interactive =
-        options.statement.is_none() && file.is_none() && !options.non_interactive && io::stdin().is_terminal();
+    let has_script = options.statement.is_some() || file.is_some();
+    let interactive = !has_script && !options.non_interactive && !options.dry_run && io::stdin().is_terminal();
+    // A script for many databases is read and checked before anything else happens.
+    let mut checked = (Vec::new(), String::new());
+    let only_lists = options.dry_run && !has_script;
+    if !options.databases.is_empty() && !only_lists {
+        if interactive {
+            return wrong_use(
+                "--databases starts no shell: give a statement or --file FILE, or list the databases with --dry-run",
+            );
+        }
+        match checked_script(options.statement.take(), file.take()) {
+            Ok(script) => checked = script,
+            Err(reason) => return wrong_use(&reason),
+        }
+    }
     if let Some(directory) = &options.directory {
         match open::open(directory) {
             Ok(opened) => {
@@ -77,7 +94,7 @@ fn run(mut options: Options) -> ExitCode {
         // The first attempt without a password only finds out whether the server wants one.
         let probed = failure.is_login() && client.login().password.is_none() && client.login().token.is_none();
         if !probed {
-            shell::session::report(&failure, "");
+            report(&failure);
         }
         if !failure.is_login() || tries == 0 {
             return ExitCode::from(3);
@@ -89,17 +106,24 @@ fn run(mut options: Options) -> ExitCode {
             Err(_) => return wrong_use("no terminal to ask for the password: set GRAFT_PASSWORD"),
         }
     }
+    if !options.databases.is_empty() {
+        let ((pieces, script_name), format) = (checked, options.format.unwrap_or_else(Format::usual));
+        let job =
+            many::Job { pieces, script_name, parameters: options.parameters, fail_at_end: options.fail_at_end, format };
+        return match many::find(&mut client, &options.databases) {
+            Ok(databases) if options.dry_run => exit_code(many::list(&databases, format).inspect_err(report)),
+            Ok(databases) => many::run(&client, &databases, &job),
+            Err(failure) => exit_code(Err(failure).inspect_err(report)),
+        };
+    }
     let mut session = Session::new(client, options.format, interactive);
     session.fail_at_end = options.fail_at_end;
-    for parameter in &options.parameters {
-        if let Err(failure) = shell::commands::set_parameters(&mut session, parameter.trim()) {
-            shell::session::report(&failure, "");
-            return ExitCode::FAILURE;
-        }
+    if shell::commands::set_each_parameter(&mut session, &options.parameters).is_err() {
+        return ExitCode::FAILURE;
     }
     if interactive {
         if let Err(failure) = shell::database::enter(&mut session.client) {
-            shell::session::report(&failure, "");
+            report(&failure);
             return ExitCode::FAILURE;
         }
         shell::run(session);
@@ -107,6 +131,16 @@ fn run(mut options: Options) -> ExitCode {
     }
     match script(&mut session, options.statement, file) {
         Ok(()) if session.failed => ExitCode::FAILURE,
+        result => exit_code(result),
+    }
+}
+
+fn report(failure: &Failure) {
+    shell::session::report(failure, "");
+}
+
+fn exit_code(result: Result<(), Failure>) -> ExitCode {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         // The reader has enough, for example `| head`.
         Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
@@ -116,11 +150,22 @@ fn run(mut options: Options) -> ExitCode {
     }
 }
 
-fn script(session: &mut Session, text: Option<String>, file: Option<(File, String)>) -> Result<(), Failure> {
+/// The script from the argument, the file or standard input, and its name for messages.
+fn input(text: Option<String>, file: Option<(File, String)>) -> (Box<dyn BufRead>, String) {
     match (text, file) {
-        (Some(text), _) => session.run_script(text.as_bytes(), "the argument")?,
-        (_, Some((file, path))) => session.run_script(BufReader::new(file), &path)?,
-        _ => session.run_script(io::stdin().lock(), "the script")?,
+        (Some(text), _) => (Box::new(io::Cursor::new(text)), "the argument".to_owned()),
+        (_, Some((file, path))) => (Box::new(BufReader::new(file)), path),
+        _ => (Box::new(io::stdin().lock()), "the script".to_owned()),
     }
+}
+
+fn checked_script(text: Option<String>, file: Option<(File, String)>) -> Result<(Vec<Piece>, String), String> {
+    let (input, name) = input(text, file);
+    Ok((many::check::read(input, &name)?, name))
+}
+
+fn script(session: &mut Session, text: Option<String>, file: Option<(File, String)>) -> Result<(), Failure> {
+    let (input, name) = input(text, file);
+    session.run_script(input, &name)?;
     session.finish()
 }

@@ -27,6 +27,9 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
   --token-file FILE    logs in with an identity provider's token instead of user and password; read again for each
                        connection (default: GRAFT_TOKEN_FILE, or the token itself in GRAFT_TOKEN)
   -d, --database NAME  NAME@MOMENT reads its past: sales@41, sales@-PT10M (default: the user's home database)
+  --databases PATTERN  runs the statement or script in each database that matches, several at a time: 'tenant-*', or
+                       a list such as 'acme,shop-??'. Results get the column `database`
+  --dry-run            with --databases: lists the databases, and runs nothing
   --client-cert FILE   a PEM certificate, for a server with client_ca (default: GRAFT_CLIENT_CERT)
   --client-key FILE    its private key, if that is not in the same file (default: GRAFT_CLIENT_KEY)
   -f, --format FORMAT  table: fits the terminal
@@ -46,7 +49,7 @@ Without a statement it reads standard input; on a terminal it starts a shell (:h
 The password is read from GRAFT_PASSWORD or asked for. Standard output contains only rows; messages go to standard
 error. A script stops at the first error.
 
-exit status: 0 success, 1 a statement failed, 2 usage error, 3 no connection or login refused
+exit status: 0 success, 1 a statement failed, 2 usage error, 3 no connection or login refused, 130 Ctrl-C
 
 examples:
   lgraph_cli                                                  the shell
@@ -54,6 +57,7 @@ examples:
   lgraph_cli --open graph                                     the shell on a directory, without a running server
   lgraph_cli -f csv 'MATCH (p:person) RETURN p.id, p.name' >people.csv
   lgraph_cli -a neo4j://db1,db2,db3 <schema.cypher            a script, using any of three members to find the leader
+  lgraph_cli --databases 'tenant-*' --file migration.cypher   a script, in the database of each tenant
   lgraph_cli -f json ':cluster' | jq -r 'select(.role == \"leader\").address'
 ";
 
@@ -68,6 +72,9 @@ pub struct Options {
     pub token: Option<Token>,
     /// Empty: the user's home database.
     pub database: String,
+    /// The patterns of --databases; empty without that option.
+    pub databases: Vec<String>,
+    pub dry_run: bool,
     pub format: Option<Format>,
     pub statement: Option<String>,
     pub file: Option<String>,
@@ -114,6 +121,15 @@ fn identity_of(certificate: &str, key: &str, security: Security) -> Result<Optio
     }
 }
 
+/// No name of a database contains a comma.
+fn patterns_of(list: &str) -> Result<Vec<String>, String> {
+    let patterns: Vec<String> = list.split(',').map(|pattern| pattern.trim().to_owned()).collect();
+    if patterns.iter().any(String::is_empty) {
+        return Err("a pattern after --databases is empty: give one such as 'tenant-*'".to_owned());
+    }
+    Ok(patterns)
+}
+
 /// A file goes before the variable.
 fn token_of(file: String, variable: String) -> Option<Token> {
     if file.is_empty() { (!variable.is_empty()).then_some(Token::Variable(variable)) } else { Some(Token::File(file)) }
@@ -135,7 +151,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     let (mut ip, mut port, mut password) = (None, None, None);
     let (mut file, mut parameters) = (None, Vec::new());
     let (mut spreadsheet, mut fail_at_end, mut non_interactive) = (false, false, false);
-    let mut allow_stale = false;
+    let (mut allow_stale, mut dry_run, mut databases) = (false, false, Vec::new());
     let mut parser = lexopt::Parser::from_args(arguments);
     while let Some(argument) = parser.next().map_err(|e| e.to_string())? {
         match argument {
@@ -148,6 +164,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
                     return Err("the name of the database is empty".to_owned());
                 }
             }
+            Long("databases") => databases.extend(patterns_of(&value_of(&mut parser)?)?),
+            Long("dry-run") => dry_run = true,
             Long("token-file") => {
                 token_file = value_of(&mut parser)?;
                 if token_file.is_empty() {
@@ -196,6 +214,14 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
     if file.is_some() && statement.is_some() {
         return Err("give either a script's file or a statement".to_owned());
     }
+    if !databases.is_empty() && !database.is_empty() {
+        return Err("give either --database for one database, or --databases for several".to_owned());
+    }
+    if dry_run && databases.is_empty() {
+        return Err(
+            "--dry-run lists the databases of --databases: give a pattern, or try a statement with EXPLAIN".to_owned()
+        );
+    }
     if ip.is_some() || port.is_some() {
         uri = Some(tugraph_uri(ip.as_deref().unwrap_or("127.0.0.1"), port.as_deref().unwrap_or("7687")));
         format = format.or(Some(Format::Table));
@@ -221,6 +247,8 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Wish, String
         password,
         token,
         database,
+        databases,
+        dry_run,
         format,
         statement,
         file,

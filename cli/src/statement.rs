@@ -80,6 +80,7 @@ fn silence(text: &str) -> usize {
 }
 
 /// A statement without its `;`, or a command.
+#[derive(Clone)]
 pub struct Piece {
     pub text: String,
     /// Where it begins, from 1.

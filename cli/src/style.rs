@@ -26,6 +26,11 @@ impl Look {
         Look { colour: wanted(stream), width: terminal::width(stream) }
     }
 
+    /// For a message that is printed after `name` and a colon.
+    pub fn after(self, name: &str) -> Look {
+        Look { width: self.width.map(|width| width.saturating_sub(name.len() + 2).max(width / 2)), ..self }
+    }
+
     pub fn paint(self, style: &str, text: &str) -> String {
         paint(self.colour, style, text)
     }

@@ -50,7 +50,7 @@ pub struct Client {
     /// The last search for the leader has found it.
     found_leader: bool,
     /// Tells the user why a statement takes long, or that its result may be old.
-    remark: fn(&str),
+    remark: Box<dyn Fn(&str) + Send>,
 }
 
 /// The transaction that a statement runs in.
@@ -67,7 +67,7 @@ enum Mode {
 }
 
 impl Client {
-    pub fn new(target: Target, login: Login, database: String, remark: fn(&str)) -> Client {
+    pub fn new(target: Target, login: Login, database: String, remark: impl Fn(&str) + Send + 'static) -> Client {
         Client {
             target,
             login,
@@ -79,7 +79,7 @@ impl Client {
             in_transaction: false,
             is_internal: false,
             found_leader: false,
-            remark,
+            remark: Box::new(remark),
         }
     }
 
@@ -108,8 +108,13 @@ impl Client {
 
     /// A separate client of the same cluster, unaffected by Ctrl-C.
     pub fn another(&self) -> Client {
-        let login = Login { interrupted: &NEVER, ..self.login.clone() };
-        let mut other = Client::new(self.target.clone(), login, self.database.clone(), |_| {});
+        self.another_with(&NEVER, |_| {})
+    }
+
+    /// A separate client of the same cluster, whose waits end when `interrupted` is set.
+    pub fn another_with(&self, interrupted: &'static AtomicBool, remark: impl Fn(&str) + Send + 'static) -> Client {
+        let login = Login { interrupted, ..self.login.clone() };
+        let mut other = Client::new(self.target.clone(), login, self.database.clone(), remark);
         other.allow_stale = self.allow_stale;
         other.members = self.members.clone();
         other

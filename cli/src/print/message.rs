@@ -158,7 +158,7 @@ pub fn notifications(summary: &Value, statement: &str, look: Look, seen: &mut Ha
     texts
 }
 
-fn count(n: i64, plural: &str) -> String {
+pub fn count(n: i64, plural: &str) -> String {
     let noun = match plural {
         _ if n != 1 => plural,
         "properties" => "property",
@@ -168,7 +168,7 @@ fn count(n: i64, plural: &str) -> String {
     format!("{n} {noun}")
 }
 
-fn time(took: Duration) -> String {
+pub fn time(took: Duration) -> String {
     match took.as_millis() {
         0 => "under 1 ms".to_owned(),
         ms @ 1..=9_999 => format!("{ms} ms"),

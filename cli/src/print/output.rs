@@ -1,6 +1,6 @@
 //! Prints rows in one of several formats.
 
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::bolt::client::Rows;
@@ -23,6 +23,11 @@ pub enum Format {
 
 impl Format {
     pub const NAMES: [&'static str; 5] = ["table", "csv", "spreadsheet", "json", "plain"];
+
+    /// The format for standard output, if the user has chosen none.
+    pub fn usual() -> Format {
+        if io::stdout().is_terminal() { Format::Table } else { Format::Plain }
+    }
 
     pub fn parse(name: &str) -> Option<Format> {
         let formats = [Format::Table, Format::Csv, Format::Spreadsheet, Format::Json, Format::Plain];

@@ -130,7 +130,7 @@ fn split_parameter(text: &str) -> Option<(String, &str)> {
 }
 
 /// `NAME => VALUE` or `{NAME: VALUE, ...}`. A value may be any expression; the server evaluates it.
-pub fn set_parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
+fn set_parameters(session: &mut Session, rest: &str) -> Result<(), Failure> {
     if rest.starts_with('{') {
         return match evaluate(session, rest)? {
             Value::Map(entries) => {
@@ -146,6 +146,12 @@ pub fn set_parameters(session: &mut Session, rest: &str) -> Result<(), Failure> 
     let value = evaluate(session, expression)?;
     set(session, name, value);
     Ok(())
+}
+
+/// Sets the parameters of the command line, and reports the first error.
+pub fn set_each_parameter(session: &mut Session, parameters: &[String]) -> Result<(), Failure> {
+    let result = parameters.iter().try_for_each(|parameter| set_parameters(session, parameter.trim()));
+    result.inspect_err(|failure| session.report(failure, "", &[]))
 }
 
 fn set(session: &mut Session, name: String, value: Value) {

@@ -8,6 +8,7 @@ pub mod help;
 pub mod history;
 pub mod manual;
 pub mod overview;
+pub mod relay;
 pub mod schema;
 pub mod session;
 pub mod words;

@@ -1,7 +1,7 @@
 //! A session: connection, parameters and output format, for the shell and for scripts.
 
 use std::collections::HashSet;
-use std::io::{self, BufRead, IsTerminal};
+use std::io::{self, BufRead};
 use std::mem;
 use std::time::Instant;
 
@@ -14,6 +14,7 @@ use crate::script::Script;
 use crate::statement::{Kind, Piece, tokens};
 use crate::style::{DIM, Look, say};
 
+use super::relay::{Output, Relay};
 use super::{commands, database};
 
 pub struct Session {
@@ -31,6 +32,12 @@ pub struct Session {
     /// An error has rolled the transaction back, and the user has not ended it yet. The transaction's remaining
     /// statements must not run outside of it.
     pub aborted: bool,
+    /// The answer to a commit was lost, so it is unknown whether that commit took effect.
+    pub lost_commit: bool,
+    /// A statement has failed for want of a connection or a leader.
+    pub lost_contact: bool,
+    /// If set, it gets all rows and messages, and the session prints nothing itself.
+    pub relay: Option<Relay>,
     /// The notifications that a script has shown already.
     notified: HashSet<String>,
 }
@@ -48,7 +55,7 @@ pub fn report(failure: &Failure, statement: &str) {
 }
 
 /// The shell's command in a piece, without its colon. SQL's statements for transactions are such commands too.
-fn command_in(text: &str) -> Option<String> {
+pub fn command_in(text: &str) -> Option<String> {
     if let Some(command) = text.strip_prefix(':') {
         return Some(command.to_owned());
     }
@@ -69,8 +76,7 @@ fn command_in(text: &str) -> Option<String> {
 
 impl Session {
     pub fn new(client: Client, format: Option<Format>, interactive: bool) -> Session {
-        let usual = if io::stdout().is_terminal() { Format::Table } else { Format::Plain };
-        let format = format.unwrap_or(usual);
+        let format = format.unwrap_or_else(Format::usual);
         Session {
             client,
             format,
@@ -81,12 +87,27 @@ impl Session {
             fail_at_end: false,
             failed: false,
             aborted: false,
+            lost_commit: false,
+            lost_contact: false,
+            relay: None,
             notified: HashSet::new(),
         }
     }
 
     pub fn printer(&self) -> Printer<io::Stdout> {
         Printer::new(self.format, Look::of(&io::stdout()), io::stdout())
+    }
+
+    /// Reports a failure, followed by the lines of `details`.
+    pub fn report(&mut self, failure: &Failure, statement: &str, details: &[String]) {
+        self.lost_commit |= failure.is_outcome_unknown() && !matches!(failure, Failure::Interrupted);
+        self.lost_contact |= matches!(failure, Failure::Connection(_)) || failure.is_unavailable();
+        let Some(relay) = &self.relay else {
+            report(failure, statement);
+            return details.iter().for_each(|line| say(line));
+        };
+        let text = message::failure(failure, statement, Look::of(&io::stderr()).after(&self.client.database));
+        relay.send(Output::Message(details.iter().fold(text, |text, line| format!("{text}\n{line}"))));
     }
 
     /// Runs a command's statement, which returns one column.
@@ -100,7 +121,15 @@ impl Session {
 
     /// Runs each statement as soon as it has been read, until one fails. `name`: of the script, for messages.
     pub fn run_script(&mut self, input: impl BufRead, name: &str) -> Result<(), Failure> {
-        let mut pieces = Script::new(input);
+        self.run_pieces(Script::new(input), name)
+    }
+
+    /// The same, for a script that has been split already.
+    pub fn run_pieces(
+        &mut self,
+        mut pieces: impl Iterator<Item = Result<Piece, String>>,
+        name: &str,
+    ) -> Result<(), Failure> {
         while let Some(piece) = pieces.next() {
             let piece = piece.map_err(|reason| Failure::Usage(format!("{name} cannot be read: {reason}")));
             let piece = piece.inspect_err(|failure| report(failure, ""))?;
@@ -144,22 +173,23 @@ impl Session {
         };
         let Err(failure) = &result else { return result };
         let has_ended = within && !self.client.in_transaction();
-        report(failure, &piece.text);
-        if let (Some(name), Failure::Server(_) | Failure::Usage(_) | Failure::Connection(_) | Failure::Unknown(_)) =
-            (script, failure)
-        {
-            say(&message::place_in_script(failure, piece, name));
+        let mut details = Vec::new();
+        if let Some(name) = script.filter(|_| !matches!(failure, Failure::Io(_))) {
+            details.push(message::place_in_script(failure, piece, name));
         }
         if has_ended && command.is_none() {
             self.aborted = true;
             let advice = if self.interactive { " Type :rollback to go on." } else { "" };
-            say(&format!("  The transaction was rolled back.{advice}"));
+            details.push(format!("  The transaction was rolled back.{advice}"));
         } else if has_ended && command == Some("commit") && !failure.is_outcome_unknown() {
-            say("  The transaction was rolled back.");
+            details.push("  The transaction was rolled back.".to_owned());
         } else if self.interactive && !within && command.is_some_and(|line| line.split(' ').next() == Some("begin")) {
             self.aborted = true;
-            say("  No transaction has begun, so a statement would commit at once. Type :rollback to go on.");
+            details.push(
+                "  No transaction has begun, so a statement would commit at once. Type :rollback to go on.".to_owned(),
+            );
         }
+        self.report(failure, &piece.text, &details);
         if self.interactive && failure.is_unknown_database() {
             database::leave_if_dropped(&mut self.client);
         }
@@ -202,7 +232,11 @@ impl Session {
         let mut printer = self.printer();
         let first = tokens(statement).next();
         let explains = first.is_some_and(|token| token.text.eq_ignore_ascii_case("EXPLAIN"));
-        let mut rows = Shown { printer: &mut printer, has_columns: false, explains };
+        let target: &mut dyn Rows = match &mut self.relay {
+            Some(relay) => relay,
+            None => &mut printer,
+        };
+        let mut rows = Shown { target, has_columns: false, explains };
         let run = if database::waits_for_members(statement) { Client::run_autocommit } else { Client::run };
         let summary = run(&mut self.client, statement, &Value::Map(self.parameters.clone()), &mut rows)?;
         let has_columns = rows.has_columns;
@@ -210,6 +244,10 @@ impl Session {
         let look = Look::of(&io::stderr());
         if let Some((columns, rows)) = plan::table(&summary) {
             self.print_plan(explains, &columns, rows)?;
+        }
+        if let Some(relay) = &self.relay {
+            relay.send(Output::Summary(summary, statement.to_owned()));
+            return Ok(());
         }
         if self.interactive && self.depth == 0 {
             self.notified.clear();
@@ -230,11 +268,19 @@ impl Session {
     }
 
     /// The plan of EXPLAIN is its result. That of PROFILE must not mix with the rows in a script's output.
-    fn print_plan(&self, explains: bool, columns: &[String], rows: Vec<Vec<Value>>) -> io::Result<()> {
-        if self.format == Format::Table || explains {
-            return Printer::new(Format::Table, Look::of(&io::stdout()), io::stdout()).take(columns, rows);
+    fn print_plan(&mut self, explains: bool, columns: &[String], rows: Vec<Vec<Value>>) -> io::Result<()> {
+        let is_result = self.format == Format::Table || explains;
+        match &mut self.relay {
+            None if is_result => Printer::new(Format::Table, Look::of(&io::stdout()), io::stdout()).take(columns, rows),
+            None => Printer::new(Format::Table, Look::default(), io::stderr()).take(columns, rows),
+            Some(relay) if is_result => relay.take(columns, rows),
+            Some(relay) => {
+                let mut table = Vec::new();
+                Printer::new(Format::Table, Look::default(), &mut table).take(columns, rows)?;
+                relay.send(Output::Message(format!("the plan\n{}", String::from_utf8_lossy(&table).trim_end())));
+                Ok(())
+            }
         }
-        Printer::new(Format::Table, Look::default(), io::stderr()).take(columns, rows)
     }
 
     /// Call at the end of a script: an open transaction is an error.
@@ -244,14 +290,14 @@ impl Session {
         }
         let _ = self.client.rollback(); // otherwise the end of the connection does it
         let failure = Failure::Usage("the transaction was rolled back: :commit is missing".to_owned());
-        report(&failure, "");
+        self.report(&failure, "", &[]);
         Err(failure)
     }
 }
 
-/// Passes rows to the printer.
+/// Passes rows to the printer or the relay.
 struct Shown<'a> {
-    printer: &'a mut Printer<io::Stdout>,
+    target: &'a mut dyn Rows,
     has_columns: bool,
     /// EXPLAIN: there are columns but no rows.
     explains: bool,
@@ -260,6 +306,6 @@ struct Shown<'a> {
 impl Rows for Shown<'_> {
     fn take(&mut self, columns: &[String], rows: Vec<Vec<Value>>) -> io::Result<()> {
         self.has_columns = !columns.is_empty();
-        if self.explains { Ok(()) } else { self.printer.take(columns, rows) }
+        if self.explains { Ok(()) } else { self.target.take(columns, rows) }
     }
 }
