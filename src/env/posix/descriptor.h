@@ -2,9 +2,20 @@
 
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstring>
+#include <string>
 #include <utility>
 
+#include "base/error.h"
+
 namespace graft::env {
+
+// The error of the system call that has just failed.
+inline Error errno_error(std::string_view what) {
+  const char* const reason = std::strerror(errno);
+  return {ErrorCode::kIo, std::string(what) + ": " + reason};
+}
 
 // Owns a file descriptor. A negative number, as a failed system call returns it, stands for none.
 class Descriptor {

@@ -28,10 +28,6 @@ constexpr Duration kLockReleaseTime = std::chrono::seconds(2);
 constexpr Duration kLongestWaitForOtherHolders = std::chrono::seconds(10);
 constexpr int kMaxServersLostAtStart = 10;
 
-Error holder_error(std::string_view what) {
-  return {ErrorCode::kIo, fmt::format("{}: {}", what, std::strerror(errno))};
-}
-
 Status enter_own_directory(const std::string& directory) {
   struct stat status{};
   if (::stat(directory.c_str(), &status) != 0 && errno == ENOENT) {
@@ -57,7 +53,7 @@ Result<Descriptor> try_server_lock() {
   Descriptor lock(::open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
   if (errno == EWOULDBLOCK) return Descriptor();
-  return holder_error("it cannot be locked");
+  return errno_error("it cannot be locked");
 }
 
 // A socket must not get the number of a standard stream, which the server redirects.
@@ -158,11 +154,11 @@ class Holder {
   // The second fork takes the server out of the holder's tree of processes, which test runners and editors kill.
   Status start_server(const Descriptor& lock) {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return holder_error("pipe");
+    if (::pipe2(ends, O_CLOEXEC) != 0) return errno_error("pipe");
     report_ = Descriptor(ends[0]);
     Descriptor report(ends[1]);
     const pid_t child = ::fork();
-    if (child < 0) return holder_error("fork");
+    if (child < 0) return errno_error("fork");
     if (child == 0) {
       ::setsid();
       if (::fork() == 0) become_server(lock, std::move(report));

@@ -30,7 +30,7 @@ Holders::Holders(SharedListeners listeners, Descriptor report, bool is_restart)
 
 Status Holders::exit_when_deleted(const std::string& path) {
   watched_file_ = Descriptor(::open(path.c_str(), O_PATH | O_CLOEXEC));
-  if (!watched_file_) return Error{ErrorCode::kIo, path + ": " + std::strerror(errno)};
+  if (!watched_file_) return errno_error(path);
   return {};
 }
 

@@ -18,10 +18,6 @@ namespace {
 
 std::map<uint16_t, int> lent_listeners;  // by port; written before any thread exists
 
-Error socket_error(std::string_view what) {
-  return {ErrorCode::kIo, fmt::format("{}: {}", what, std::strerror(errno))};
-}
-
 Descriptor new_holder_socket() {
   return Descriptor(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 }
@@ -30,7 +26,7 @@ Descriptor new_holder_socket() {
 // holder has the directory as its working directory, which keeps the inode's number from being used again.
 Result<UnixAddress> address_for_holders() {
   struct stat directory{};
-  if (::stat(".", &directory) != 0) return socket_error("stat");
+  if (::stat(".", &directory) != 0) return errno_error("stat");
   return UnixAddress(fmt::format("@graft-open-{}-{}", directory.st_dev, directory.st_ino));
 }
 
@@ -44,7 +40,7 @@ Result<Descriptor> listen_on_loopback() {
   const sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
   if (!listener || ::bind(listener.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
       ::listen(listener.get(), SOMAXCONN) != 0)
-    return socket_error("cannot listen on 127.0.0.1");
+    return errno_error("cannot listen on 127.0.0.1");
   return listener;
 }
 
@@ -73,12 +69,12 @@ struct ListenersMessage {
 Result<std::optional<SharedListeners>> SharedListeners::create() {
   GRAFT_TRY_ASSIGN(const UnixAddress address, address_for_holders());
   SharedListeners listeners{.holders = new_holder_socket()};
-  if (!listeners.holders) return socket_error("socket");
+  if (!listeners.holders) return errno_error("socket");
   if (::bind(listeners.holders.get(), address.get(), address.size) != 0) {
     if (errno == EADDRINUSE) return std::optional<SharedListeners>();
-    return socket_error("bind");
+    return errno_error("bind");
   }
-  if (::listen(listeners.holders.get(), SOMAXCONN) != 0) return socket_error("listen");
+  if (::listen(listeners.holders.get(), SOMAXCONN) != 0) return errno_error("listen");
   GRAFT_TRY_ASSIGN(listeners.bolt, listen_on_loopback());
   GRAFT_TRY_ASSIGN(listeners.http, listen_on_loopback());
   return std::optional(std::move(listeners));
@@ -115,10 +111,10 @@ void SharedListeners::lend_to_transports() const {
 Result<Descriptor> connect_as_holder() {
   GRAFT_TRY_ASSIGN(const UnixAddress address, address_for_holders());
   Descriptor connection = new_holder_socket();
-  if (!connection) return socket_error("socket");
+  if (!connection) return errno_error("socket");
   if (::connect(connection.get(), address.get(), address.size) != 0) {
     if (errno == ECONNREFUSED || errno == EAGAIN) return Descriptor();
-    return socket_error("connect");
+    return errno_error("connect");
   }
   if (!is_of_own_account(connection))
     return Error{ErrorCode::kForbidden, "a process of another account holds it. End that process first"};

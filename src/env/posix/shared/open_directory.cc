@@ -24,7 +24,7 @@ struct HolderPipe {
 
 Result<HolderPipe> make_holder_pipe() {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return Error{ErrorCode::kIo, fmt::format("pipe: {}", std::strerror(errno))};
+  if (::pipe2(ends, O_CLOEXEC) != 0) return errno_error("pipe");
   return HolderPipe{Descriptor(ends[0]), Descriptor(ends[1])};
 }
 
