@@ -53,8 +53,9 @@ graft_layer(backup DEPS replication graph raft storage env base LIBS zstd expat 
   UNITS "cold **")
 graft_layer(algorithms DEPS env base UNITS "loops embeddings" "core **")
 include(${CMAKE_SOURCE_DIR}/cmake/ProcedureHelp.cmake)
+graft_isolated_crate(graft_cron src/cypher/procedures/cron FUNCTIONS next)
 graft_layer(cypher DEPS algorithms graph storage env base
-  LIBS graft_procedure_help re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
+  LIBS graft_procedure_help graft_cron re2 icuuc icui18n absl::flat_hash_map absl::flat_hash_set absl::btree absl::strings absl::time
   UNITS "loops expression/column expression/kernels executor/aggregate/aggregate_arrays executor/aggregate/node_counts
                executor/group_table executor/op_expand executor/row_order executor/multiway/branch_root
                executor/multiway/counted_branch"

@@ -36,7 +36,7 @@ constexpr std::pair<std::string_view, std::string_view> kInsteadOfApoc[] = {
     {"meta.isType", "value IS :: TYPE"},
     {"meta.type", "valueType(value), or apoc.meta.cypher.type(value)"},
     {"path.", "MATCH p = (a)-[:T]->{1,5}(b)"},
-    {"periodic.", "apoc.periodic.repeat, or apoc.periodic.iterate"},
+    {"periodic.", "apoc.periodic.repeat, apoc.periodic.schedule, or apoc.periodic.iterate"},
     {"schema.", "SHOW INDEXES or SHOW CONSTRAINTS"},
     {"uuid.", "SET n.uuid = randomUUID()"},
 };

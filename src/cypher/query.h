@@ -90,7 +90,7 @@ class PreparedQuery {
   }
   // The database that USE chooses for the statement; empty: none. Errors: its parameter is missing, or no string.
   virtual Result<std::string> used_database(const graph::Map& /*parameters*/) const { return std::string(); }
-  // The same for the source of CREATE DATABASE ... AS COPY OF.
+  // The same for the source of CREATE DATABASE ... AS COPY OF or FROM TEMPLATE.
   virtual Result<std::string> copied_database(const graph::Map& /*parameters*/) const { return std::string(); }
   // How long WAIT lets the server wait for the members. It then makes the rows, of columns().
   virtual std::optional<env::Duration> waits_for_members() const { return std::nullopt; }

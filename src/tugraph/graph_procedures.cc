@@ -25,24 +25,24 @@ Row graph_row(const DatabaseRecord& database) {
                                                     {"max_size_GB", Value::integer(size)}})};
 }
 
-void set_graph_size(const Value& size, graph::DatabaseOptions* options) {
+void set_graph_size(const ProcedureCall& call, const Value& size, graph::DatabaseOptions* options) {
   if (size.type() != graph::ValueType::kInteger || size.as_integer() < 0 || size.as_integer() > kLargestGraphSize)
     throw_error(ErrorCode::kArgument, "max_size_GB must be an integer up to 16384, or 0 for no limit.");
-  set_database_option("maxSize", Value::integer(size.as_integer() << kGraphSizeShift), options);
+  set_database_option(call.query, "maxSize", Value::integer(size.as_integer() << kGraphSizeShift), options);
 }
 
 void create_graph(const ProcedureCall& call) {
   graph::DatabaseOptions options;
-  set_database_option("description", call.arguments[1], &options);
-  set_graph_size(call.arguments[2], &options);
+  set_database_option(call.query, "description", call.arguments[1], &options);
+  set_graph_size(call, call.arguments[2], &options);
   DatabaseEditor(call.query).create(checked_graph_name(graph_argument(call)), std::move(options));
 }
 
 void modify_graph(const ProcedureCall& call) {
   DatabaseEditor(call.query).alter(graph_argument(call), false, std::nullopt, [&](graph::DatabaseOptions* options) {
     for (const auto& [key, value] : call.arguments[1].as_map()) {
-      if (key == "description") set_database_option(key, value, options);
-      else if (key == "max_size_GB") set_graph_size(value, options);
+      if (key == "description") set_database_option(call.query, key, value, options);
+      else if (key == "max_size_GB") set_graph_size(call, value, options);
     }
   });
 }

@@ -116,6 +116,7 @@ FRONT_DOORS = {
         "cypher/query.h",
         "cypher/access/copy_warnings.h",
         "cypher/procedures/restore.h",
+        "cypher/procedures/schedule.h",
         "cypher/runtime/spill_space.h",
         "cypher/semantic/condition.h",
         "cypher/typed_json.h",

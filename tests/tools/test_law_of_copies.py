@@ -130,6 +130,10 @@ def copy_of_present(source):
     source.copy_by(f"CREATE DATABASE {source.copy} AS COPY OF {source.name}")
 
 
+def from_template(source):
+    source.copy_by(f"CREATE DATABASE {source.copy} FROM TEMPLATE {source.name}")
+
+
 def copy_of_past(source):
     [row] = source.leader.query("CALL db.history.window()", database=source.name)
     source.write(f"USE {source.name} CREATE (:Later)")
@@ -158,6 +162,7 @@ WAYS = [
     whole_backup,
     backup_of_one,
     copy_of_present,
+    from_template,
     copy_of_past,
     copy_of_snapshot,
     undrop_of_replaced,
@@ -207,7 +212,7 @@ def phones(server, user, database):
             return []
 
 
-def check_copy(server, database, orders, triggers_run):
+def check_copy(server, database, orders, way):
     assert value(server, database, "MATCH (o:Order) RETURN count(o)") == orders
     for statement, reason in [
         ("CREATE (:Account {id: 1})", "already exists"),
@@ -220,8 +225,12 @@ def check_copy(server, database, orders, triggers_run):
     ]:
         with pytest.raises(neo4j.exceptions.Neo4jError, match=reason):
             server.write(f"USE {database} {statement}")
-    assert value(server, database, "CALL apoc.periodic.list() YIELD state RETURN state") == "paused"
-    if not triggers_run:
+    assert value(server, database, "CALL apoc.periodic.list() YIELD state RETURN state") == (
+        "active" if way is from_template else "paused"
+    )
+    if way is from_template:  # the backlog stays behind
+        server.write(f"USE {database} MATCH (o:Order) SET o.billed = true")
+    elif way not in IMPORTS:
         server.write(f"USE {database} CALL apoc.trigger.resume('bill')")
     server.write(f"USE {database} CREATE (:Order)")
     wait_for(lambda: value(server, database, "MATCH (o:Order) RETURN count(o.billed)") == orders + 1, "all are billed")
@@ -249,7 +258,7 @@ def test_a_copy_is_complete(cluster, tmp_path, monkeypatch, seed, way):
         is_offline = (tmp_path / "data").exists()
         server = stack.enter_context(serving(tmp_path)) if is_offline else leader
         database = "default" if is_offline else source.copy
-        check_copy(server, database, orders, triggers_run=way in IMPORTS)
+        check_copy(server, database, orders, way)
         add_reader(server, f"bob{number}", "system")
         assert phones(server, f"bob{number}", database) == [], denial
         # The copy is open once its own denials are revoked.
@@ -281,13 +290,13 @@ def test_a_copy_by_another_user_is_complete_or_fails(cluster, tmp_path, monkeypa
     try:
         way(source)
     except (neo4j.exceptions.Forbidden, AssertionError) as refusal:  # the latter is a tool's exit code
-        assert re.search("administrator|not allowed|needs the right|[Pp]ermission", str(refusal))
+        assert re.search("administrator|not allowed|needs the right|IMPERSONATE|[Pp]ermission", str(refusal))
     else:
         with contextlib.ExitStack() as stack:
             is_offline = (tmp_path / "data").exists()
             server = stack.enter_context(serving(tmp_path)) if is_offline else leader
             database = "default" if is_offline else source.copy
-            check_copy(server, database, 0, triggers_run=way in IMPORTS)
+            check_copy(server, database, 0, way)
             add_reader(server, f"bob{number}", "system")
             assert phones(server, f"bob{number}", database) == []
     for name in source.name, source.copy:

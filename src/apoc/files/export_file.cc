@@ -91,15 +91,23 @@ Status ExportFile::locate() {
 }
 
 Status ExportFile::check_owner() const {
+  const ExportOwners owners(state_->services.files, folder_, context_.view());
   const graph::AccessRights* rights = context_.options().procedure_context.rights;
-  if (rights == nullptr) return {};
-  const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
-  GRAFT_TRY_ASSIGN(const bool allowed, owners.may_write(name_));
-  if (allowed) return {};
+  GRAFT_TRY_ASSIGN(const bool allowed, rights == nullptr ? Result<bool>(true) : owners.may_write(*rights, name_));
+  if (!allowed) {
+    return Error{ErrorCode::kForbidden,
+                 fmt::format("The export's file exists and belongs to somebody else, so {} may not replace it. Choose "
+                             "another name, or have the file deleted.",
+                             rights->description())};
+  }
+  // The copies of a database have the same jobs, with the same names of files.
+  if (!context_.options().is_stored) return {};
+  GRAFT_TRY_ASSIGN(const std::string source, owners.source_of(name_));
+  if (source.empty() || source == context_.options().database) return {};
   return Error{ErrorCode::kForbidden,
-               fmt::format("The export's file exists and belongs to somebody else, so {} may not replace it. Choose "
-                           "another name, or have the file deleted.",
-                           rights->description())};
+               "The export's file holds an export of another database, which a job or trigger never replaces. Put the "
+               "database's name into the file's name, as in CALL db.info() YIELD name CALL apoc.export.csv.all(name + "
+               "'.csv', {}) YIELD file RETURN file."};
 }
 
 Status ExportFile::check_room(uint64_t bytes) const {
@@ -132,12 +140,9 @@ void ExportFile::finish() {
 Status ExportFile::publish() {
   const MutexLock lock(state_->publishing);
   GRAFT_TRY(check_owner());  // another user may have taken the name meanwhile
-  if (const graph::AccessRights* rights = context_.options().procedure_context.rights) {
-    const ExportOwners owners(state_->services.files, folder_, *rights, context_.view());
-    GRAFT_TRY(owners.publish(name_, temporary_));
-  } else {
-    GRAFT_TRY(state_->services.files.rename(temporary_, folder_ + "/" + name_));
-  }
+  const ExecutionOptions& options = context_.options();
+  const ExportOwners owners(state_->services.files, folder_, context_.view());
+  GRAFT_TRY(owners.publish(options.procedure_context.rights, options.database, name_, temporary_));
   temporary_.clear();
   return {};
 }

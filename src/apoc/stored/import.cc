@@ -22,7 +22,7 @@ StoredStatementPtr exported_definition(std::string_view base64) {
 
 bool does_the_same(const StoredStatement& a, const StoredStatement& b) {
   return a.text == b.text && a.occasion == b.occasion && a.interval_seconds == b.interval_seconds &&
-         graph::identical(Value::map(a.parameters), Value::map(b.parameters));
+         a.job().schedule == b.job().schedule && graph::identical(Value::map(a.parameters), Value::map(b.parameters));
 }
 
 // Triggers and jobs keep their owners, so that they gain no rights. Only a trigger of the caller's namesake passes to

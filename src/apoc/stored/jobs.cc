@@ -4,6 +4,9 @@
 #include <algorithm>
 
 #include "apoc/stored/definitions.h"
+#include "cypher/access/database_editor.h"
+#include "cypher/functions/temporal_zone.h"
+#include "cypher/procedures/schedule.h"
 #include "cypher/procedures/warnings.h"
 #include "cypher/query.h"
 #include "cypher/runtime/nested_statement.h"
@@ -100,7 +103,7 @@ bool check_job_text(const ProcedureCall& call, const std::string& text, const Ap
     warn_client(
         call.query,
         "All batches of this job's run commit together, and other writers may have to wait for the whole run. The "
-        "option {commitBatches: true} of apoc.periodic.submit and apoc.periodic.repeat commits each batch by itself.");
+        "option {commitBatches: true} of apoc.periodic.submit, repeat and schedule commits each batch by itself.");
   }
   return config.flag("commitBatches", false) && query->commits_in_batches();
 }
@@ -121,7 +124,23 @@ void take_place_in_queue(const ProcedureCall& call, StoredStatement* job, graph:
   }
 }
 
-Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion, int64_t seconds, const Value& config) {
+// The cluster's time, by which jobs become due.
+uint64_t job_time_ms(const ProcedureCall& call) { return dropping_now(call.query).time_ms; }
+
+// An application may declare its jobs at every start, which must neither skip a time nor repeat one.
+graph::StoredProgress first_progress(const ProcedureCall& call, const StoredStatement& job,
+                                     const graph::Schedule& schedule) {
+  if (job.occasion != StoredStatement::Occasion::kOnSchedule) return {};
+  const uint64_t due_ms = unwrap(next_scheduled_ms(schedule, job_time_ms(call)));
+  const StoredStatementPtr earlier = named_definition(call, kJobKind);
+  if (earlier == nullptr || earlier->job().schedule != schedule) return {.due_ms = due_ms};
+  const graph::StoredProgress progress = graph::read_progress(writer_of(call), *earlier);
+  if (!graph::is_scheduled(call.query.view(), *earlier, progress)) return {.due_ms = due_ms};
+  return {.due_ms = progress.due_ms, .last_run = progress.last_run};
+}
+
+Rows add_job(const ProcedureCall& call, StoredStatement::Occasion occasion, int64_t seconds, const Value& config,
+             const graph::Schedule& schedule = {}) {
   require_some_write_privilege(call);
   const int64_t least = occasion == StoredStatement::Occasion::kRepeatedly ? 1 : 0;
   if (seconds < least || seconds > kMaxJobIntervalSeconds) {
@@ -134,23 +153,31 @@ Rows schedule_job(const ProcedureCall& call, StoredStatement::Occasion occasion,
   job.parameters = ApocConfig(config).map("params");
   graph::JobOptions options{.name = job.name, .commits_batches = check_job_text(call, job.text, ApocConfig(config))};
   options.is_waiting = true;
+  options.schedule = schedule;
+  const graph::StoredProgress progress = first_progress(call, job, schedule);
   take_place_in_queue(call, &job, &options);
   job.selector = options.encode();
   drop_oldest_finished_jobs(call);
-  activate(call, &job, {});
+  activate(call, &job, progress);
   return make_rows({job_row(job)});
 }
 
 Rows repeat_job(const ProcedureCall& call) {
-  return schedule_job(call, StoredStatement::Occasion::kRepeatedly, call.arguments[2].as_integer(), call.arguments[3]);
+  return add_job(call, StoredStatement::Occasion::kRepeatedly, call.arguments[2].as_integer(), call.arguments[3]);
+}
+
+Rows schedule_job(const ProcedureCall& call) {
+  const Value& config = call.arguments[3];
+  return add_job(call, StoredStatement::Occasion::kOnSchedule, 0, config,
+                 {std::string(call.arguments[2].as_string()), ApocConfig(config).text("timezone", "UTC")});
 }
 
 Rows submit_job(const ProcedureCall& call) {
-  return schedule_job(call, StoredStatement::Occasion::kOnce, 0, call.arguments[2]);
+  return add_job(call, StoredStatement::Occasion::kOnce, 0, call.arguments[2]);
 }
 
 Rows count_down_job(const ProcedureCall& call) {
-  return schedule_job(call, StoredStatement::Occasion::kUntilZero, call.arguments[2].as_integer(), Value::map({}));
+  return add_job(call, StoredStatement::Occasion::kUntilZero, call.arguments[2].as_integer(), Value::map({}));
 }
 
 // Applies a change to each job of the name. As in APOC, a name has one row, which is that of the newest job.
@@ -179,7 +206,8 @@ Row resume_job(const ProcedureCall& call, const StoredStatementPtr& old) {
   if (job.text.empty())
     throw_error(ErrorCode::kArgument,
                 "An erasure has removed the statement of the " + job.title() + ": submit the job again.");
-  if (!progress.error.empty()) progress = {};  // the failed run is repeated at once
+  if (!progress.error.empty()) progress = {.last_run = progress.last_run};  // the failed run is repeated at once
+  else if (progress.due_ms == 0) progress = first_progress(call, job, old->job().schedule);  // it was imported
   activate(call, &job, progress);
   return job_row(job);
 }
@@ -189,12 +217,32 @@ Row change_job_owner(const ProcedureCall& call, const StoredStatementPtr& job) {
   return job_row(*job, graph::read_progress(call.query.view(), *job).done);
 }
 
+// The columns `schedule`, `timezone`, `lastRun`, `lastOutcome` and `nextRun`.
+Row job_times(const ProcedureCall& call, const StoredStatement& job, const graph::StoredProgress& progress) {
+  const graph::Schedule& schedule = job.job().schedule;
+  const bool has_schedule = job.occasion == StoredStatement::Occasion::kOnSchedule;
+  const auto time_if = [&](bool is_known, uint64_t ms) {
+    if (!is_known) return Value();
+    return Value::date_time(at_instant(has_schedule ? parse_zone(schedule.zone) : Zone(),
+                                       static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000));
+  };
+  const auto text_if = [](bool is_known, std::string_view text) { return is_known ? Value::string(text) : Value(); };
+  const bool has_run = progress.last_run.ended_ms != 0;
+  return {text_if(has_schedule, schedule.expression), text_if(has_schedule, schedule.zone),
+          time_if(has_run, progress.last_run.ended_ms),
+          text_if(has_run, progress.last_run.failed ? "failed" : "succeeded"),
+          time_if(graph::is_scheduled(call.query.view(), job, progress),
+                  progress.due_ms != 0 ? progress.due_ms : job_time_ms(call))};
+}
+
 Rows list_jobs(const ProcedureCall& call) {
   std::vector<Row> rows;
   for (const StoredStatementPtr& job : definitions_of(call, kJobKind)) {
     if (!may_manage_job(call, *job)) continue;
-    rows.push_back(with_status(call, *job, job_row(*job, graph::read_progress(call.query.view(), *job).done)));
+    const graph::StoredProgress progress = graph::read_progress(call.query.view(), *job);
+    rows.push_back(with_status(call, *job, job_row(*job, progress.done)));
     rows.back().push_back(Value::string(job->text));
+    rows.back().append_range(job_times(call, *job, progress));
   }
   return make_rows(std::move(rows));
 }
@@ -208,6 +256,8 @@ void add_job_procedures(ProcedureRegistry& registry) {
       registry,
       {{"periodic.repeat(name :: STRING, statement :: STRING, rate :: INTEGER, config = {} :: MAP)" + columns + ")",
         repeat_job, "Runs the statement in the background, again and again, with a pause of `rate` seconds.", kWrites},
+       {"periodic.schedule(name :: STRING, statement :: STRING, cron :: STRING, config = {} :: MAP)" + columns + ")",
+        schedule_job, "Runs the statement in the background, at the times of a cron expression.", kWrites},
        {"periodic.submit(name :: STRING, statement :: STRING, params = {} :: MAP)" + columns + ")", submit_job,
         "Runs the statement once, in the background.", kWrites},
        {"periodic.countdown(name :: STRING, statement :: STRING, delay :: INTEGER)" + columns + ")", count_down_job,
@@ -218,8 +268,10 @@ void add_job_procedures(ProcedureRegistry& registry) {
         "Schedules a job again that is paused or has failed.", kWrites},
        {"periodic.setOwner(name :: STRING, user :: STRING)" + columns + ")", for_named_jobs(change_job_owner),
         "Lets a job run with the rights of another user.", kAdministers},
-       {"periodic.list()" + columns + ", " + kStatusColumns + ", statement :: STRING)", list_jobs,
-        "Lists the user's jobs in this database. Administrators see the jobs of all users."}});
+       {"periodic.list()" + columns + ", " + kStatusColumns +
+            ", statement :: STRING, schedule :: STRING, timezone :: STRING, lastRun :: ZONED DATETIME, "
+            "lastOutcome :: STRING, nextRun :: ZONED DATETIME)",
+        list_jobs, "Lists the user's jobs in this database. Administrators see the jobs of all users."}});
 }
 
 }  // namespace graft::cypher::apoc

@@ -14,6 +14,7 @@
 #include "graph/read/stored_size.h"
 #include "graph/value/nested_value.h"
 #include "graph/write/databases/database_changes.h"
+#include "graph/write/databases/templates.h"
 
 namespace graft::cypher {
 
@@ -194,11 +195,13 @@ graph::DatabaseNo DatabaseEditor::create_unfinished(const std::string& name, gra
 }
 
 void DatabaseEditor::create_copy(const std::string& name,
-                                 const std::function<void(graph::DatabaseOptions*)>& set_options, IfThere if_there) {
+                                 const std::function<void(graph::DatabaseOptions*)>& set_options, IfThere if_there,
+                                 bool from_template) {
   DatabaseCopy* copy = context_.options().copy.get();
   if (copy == nullptr) {
     throw_error({ErrorCode::kTransactionStartFailed,
-                 "CREATE DATABASE ... AS COPY OF commits in many steps: run it in an auto-commit transaction.",
+                 fmt::format("CREATE DATABASE ... {} commits in many steps: run it in an auto-commit transaction.",
+                             from_template ? "FROM TEMPLATE" : "AS COPY OF"),
                  ErrorDetail::kNeedsAutocommit});
   }
   copy->target.reset();
@@ -209,27 +212,42 @@ void DatabaseEditor::create_copy(const std::string& name,
   const std::optional<DatabaseRecord> original = graph::database_by_number(view(), kept ? kept->owner : copy->source);
   if (!original || (kept && kept->kind != graph::KeptGraph::Kind::kSnapshot))
     throw_error(ErrorCode::kDatabaseNotFound, "The source of the copy has been dropped.");
+  if (from_template && (kept || copy->past != nullptr)) {
+    throw_error(ErrorCode::kArgument,
+                "A template is the present state of a database, and no snapshot or past moment. Make a template of "
+                "that state with AS COPY OF, and resume its jobs and triggers.");
+  }
   const graph::GraphView committed(view().version().in(copy->source));
   const auto description = std::make_shared<graph::DatabaseDescription>(graph::DatabaseDescription::of_copy(
       copy->past != nullptr ? *copy->past : committed, before ? before->options : graph::DatabaseOptions(),
       graph::denials_for_copy(view(), original->name), original->name));
+  if (from_template) description->options = original->options;
   set_options(&description->options);
   const graph::DatabaseNo target =
       create_unfinished(before ? before->name + std::string(graph::kCopyingSuffix) : name, description->options);
-  if (copy->past == nullptr) return copy_at_once(committed, target, before ? before->name : name, *description);
+  if (from_template) {
+    share_pages(committed, target);
+    copy->template_state = std::make_shared<graph::TemplateState>(graph::TemplateState::of(committed));
+  } else if (copy->past == nullptr) {
+    return copy_at_once(committed, target, before ? before->name : name, *description);
+  }
   copy->target = target;
   copy->description = description;
 }
 
-void DatabaseEditor::copy_at_once(const graph::GraphView& source, graph::DatabaseNo target, const std::string& name,
-                                  const graph::DatabaseDescription& description) {
+void DatabaseEditor::share_pages(const graph::GraphView& source, graph::DatabaseNo target) {
   unwrap(graph::check_family_size(view(), source.database()));
-  if (description.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
   unwrap(writer().copy_graph(source.database(), target));
   // The shared pages of a graph that has ever had nodes may still hold deleted values.
   const bool shares_values = !graph::holds_no_values(source) || source.meta().next_node_block != 0;
   graph::KeptChanges(writer()).put_origin(
       target, shares_values ? graph::origin_of(view(), source.database()) : graph::fresh_origin(view()));
+}
+
+void DatabaseEditor::copy_at_once(const graph::GraphView& source, graph::DatabaseNo target, const std::string& name,
+                                  const graph::DatabaseDescription& description) {
+  if (description.options.max_bytes) context_.refuse_briefly();  // measuring reads the source's page maps
+  share_pages(source, target);
   const DatabaseRecord unfinished = graph::database_by_number(view(), target).value();
   DatabaseRecord opened = unfinished;
   opened.name = name;

@@ -34,9 +34,9 @@ class DatabaseEditor {
   void create(const std::string& name, graph::DatabaseOptions options, IfThere if_there = IfThere::kFail);
   void create_composite(const std::string& name, graph::DatabaseOptions options, IfThere if_there);
   // CREATE DATABASE ... AS COPY OF. Copies at once if the source's pages can be shared. Otherwise creates an unfinished
-  // database for the server to fill (see DatabaseCopy).
+  // database for the server to fill (see DatabaseCopy). The server also completes a database FROM TEMPLATE.
   void create_copy(const std::string& name, const std::function<void(graph::DatabaseOptions*)>& set_options,
-                   IfThere if_there);
+                   IfThere if_there, bool from_template);
   // An empty database that refuses clients (graph/write/databases/database_changes.h). The caller checks the rights.
   graph::DatabaseNo create_unfinished(const std::string& name, graph::DatabaseOptions options);
   void drop(const std::string& name, bool if_exists, bool with_aliases, bool destroy = false);
@@ -71,6 +71,7 @@ class DatabaseEditor {
   void put_alias_properties(const std::string& alias, const graph::Value& properties);
   graph::DatabaseNo add(graph::DatabaseRecord database);
   void erase(const graph::DatabaseRecord& database, bool destroy = false);
+  void share_pages(const graph::GraphView& source, graph::DatabaseNo target);
   void copy_at_once(const graph::GraphView& source, graph::DatabaseNo target, const std::string& name,
                     const graph::DatabaseDescription& description);
   std::optional<graph::KeptGraph> find_dropped(const std::string& name, const std::optional<std::string>& id) const;

@@ -38,8 +38,9 @@ struct DatabaseCommand : Command {
   bool cascade = false;    // CASCADE ALIASES
   bool destroy = false;    // DESTROY DATA
   Expr* options = nullptr;
-  Expr* properties = nullptr;                                  // of an alias
-  std::optional<UsedDatabase> source;                          // AS COPY OF
+  Expr* properties = nullptr;          // of an alias
+  std::optional<UsedDatabase> source;  // AS COPY OF, FROM TEMPLATE
+  bool from_template = false;
   std::optional<bool> read_only;                               // SET ACCESS
   std::vector<std::pair<std::string, Expr*>> changed_options;  // SET OPTION; null: REMOVE OPTION
   std::optional<uint64_t> wait_seconds;                        // WAIT

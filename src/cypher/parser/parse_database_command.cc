@@ -72,9 +72,10 @@ void Parser::refuse_topology() {
 
 void Parser::database_clauses(DatabaseCommand* out) {
   if (out->verb == DatabaseVerb::kCreate) {
-    if (!out->composite && word("AS")) {
-      expect_word("COPY");
-      expect_word("OF");
+    out->from_template = !out->composite && word("FROM");
+    if (out->from_template || (!out->composite && word("AS"))) {
+      expect_word(out->from_template ? "TEMPLATE" : "COPY");
+      if (!out->from_template) expect_word("OF");
       UsedDatabase& source = out->source.emplace();
       source.is_parameter = token().kind == TokenKind::kParameter;
       source.name = source.is_parameter ? tokens_[next_++].value : dotted_database_name();

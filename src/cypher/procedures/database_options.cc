@@ -6,6 +6,7 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "cypher/access/database_editor.h"
 #include "cypher/functions/temporal_parse.h"
 #include "cypher/runtime/query_context.h"
 
@@ -167,7 +168,8 @@ Value duration_of_ms(uint64_t ms) {
   return Value::duration({0, 0, static_cast<int64_t>(ms / 1000), static_cast<int32_t>(ms % 1000) * 1'000'000});
 }
 
-void set_database_option(std::string_view key, const Value& value, graph::DatabaseOptions* options) {
+void set_database_option(const QueryContext& context, std::string_view key, const Value& value,
+                         graph::DatabaseOptions* options) {
   const std::string lower = absl::AsciiStrToLower(std::string(key));
   if (lower == "maxsize") {
     options->max_bytes = option_limit(key, value);
@@ -192,6 +194,9 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
     options->expiry.paused = option_is_other(key, value, "ON", "PAUSED");
   } else if (lower == "nestedproperties") {
     options->nested_properties = option_is_other(key, value, "OFF", "ON");
+  } else if (lower == "reads") {
+    options->linearizable_reads = option_is_other(key, value, "CAUSAL", "LINEARIZABLE");
+    if (options->linearizable_reads) require_format(context, graph::kFormatWithLinearizableReads, "The option reads");
   } else if (lower == "defaultlanguage") {
     options->cypher25 = option_is_other(key, value, "CYPHER 5", "CYPHER 25");
   } else if (lower == "description") {
@@ -209,7 +214,7 @@ void set_database_option(std::string_view key, const Value& value, graph::Databa
         fmt::format("There is no option '{}': use defaultLanguage, description, expiry, history, "
                     "idempotencyWindow, "
                     "maxConcurrentTransactions, maxSize, maxSnapshots, nestedProperties, queryMemory, queryThreads, "
-                    "totalQueryMemory, transactionTimeout or txLogEnrichment.",
+                    "reads, totalQueryMemory, transactionTimeout or txLogEnrichment.",
                     key));
   }
 }
@@ -234,6 +239,7 @@ Value shown_database_options(const graph::DatabaseOptions& options) {
     shown.emplace_back("idempotencyWindow", duration_of_ms(*window));
   if (options.cypher25) shown.emplace_back("defaultLanguage", Value::string("CYPHER 25"));
   if (options.nested_properties) shown.emplace_back("nestedProperties", Value::string("ON"));
+  if (options.linearizable_reads) shown.emplace_back("reads", Value::string("LINEARIZABLE"));
   if (options.expiry.paused) shown.emplace_back("expiry", Value::string("PAUSED"));
   if (options.enrichment)
     shown.emplace_back("txLogEnrichment", Value::string(kEnrichmentNames[static_cast<size_t>(*options.enrichment)]));

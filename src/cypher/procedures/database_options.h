@@ -9,8 +9,11 @@
 
 namespace graft::cypher {
 
+class QueryContext;
+
 // value: null removes the option. Throws QueryError, which names the valid keys or values.
-void set_database_option(std::string_view key, const graph::Value& value, graph::DatabaseOptions* options);
+void set_database_option(const QueryContext& context, std::string_view key, const graph::Value& value,
+                         graph::DatabaseOptions* options);
 // Returns a map of the options that are set. set_database_option() accepts each of the map's values.
 graph::Value shown_database_options(const graph::DatabaseOptions& options);
 

@@ -63,7 +63,8 @@ std::vector<std::vector<graph::Value>> finish_restore(const ProcedureCall& call)
   if (!unfinished) throw_error(restore_is_gone().code, restore_is_gone().message);
   graph::DatabaseRecord database = *unfinished;
   database.name.resize(database.name.size() - kRestoringSuffix.size());
-  for (const auto& [key, value] : call.arguments[2].as_map()) set_database_option(key, value, &database.options);
+  for (const auto& [key, value] : call.arguments[2].as_map())
+    set_database_option(call.query, key, value, &database.options);
   const auto replaced = graph::database_to_replace(view, *unfinished, database.name);
   if (!replaced.ok()) throw_error(replaced.error().code, replaced.error().message);
   if (replaced->has_value()) {

@@ -30,6 +30,7 @@
 namespace graft::graph {
 class AccessRights;
 struct DatabaseDescription;
+struct TemplateState;
 struct DeletedEntities;
 struct DeletedEntity;
 class MadeEntities;
@@ -147,7 +148,7 @@ struct ChangeWait {
   std::map<std::string, std::string> cursors;          // how far each call has looked, by its arguments
 };
 
-// Connects CREATE DATABASE ... AS COPY OF with the server, which fills the new database.
+// Connects CREATE DATABASE ... AS COPY OF or FROM TEMPLATE with the server, which completes the new database.
 struct DatabaseCopy {
   // Set by the server. The command copies a database or a snapshot at once. For a past state of `source`, it only
   // creates an unfinished database, which the server fills.
@@ -156,6 +157,8 @@ struct DatabaseCopy {
   // Set by the command if it has created an unfinished database.
   std::optional<graph::DatabaseNo> target;
   std::shared_ptr<const graph::DatabaseDescription> description;
+  // Set too if that database has got the pages of a template. The server then starts its jobs and triggers.
+  std::shared_ptr<const graph::TemplateState> template_state;
 };
 
 // What a statement may take.
@@ -211,6 +214,7 @@ struct ExecutionOptions : ExecutionLimits, ExecutionServices, StateBetweenRuns {
   std::string composite;  // that database if it is a composite one, or the one through which it was reached
   std::string moment;     // of the database's past that the view shows (moment_text.h); empty: the present
   ProcedureContext procedure_context;
+  bool is_stored = false;                                // the statement is a job or a trigger
   uint64_t transaction_number = 0;                       // the server's, as in SHOW TRANSACTIONS
   LanguageVersion language = LanguageVersion::kCypher5;  // set by QueryEngine::start
   std::string_view statement;                            // the same; of a long text only the first bytes

@@ -97,37 +97,50 @@ Result<std::optional<ExportOwners::Record>> ExportOwners::record_of(const std::s
   return std::optional<Record>();
 }
 
+Result<std::optional<ExportOwners::Record>> ExportOwners::record_of(const std::string& name) const {
+  GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + name));
+  GRAFT_TRY_ASSIGN(const std::vector<Record> known, records_of(name));
+  if (!exists || known.empty()) return std::optional<Record>();
+  GRAFT_TRY_ASSIGN(const auto file, files_.open(folder_ + name, env::OpenMode::kRead));
+  return record_of(name, *file);
+}
+
+Result<std::string> ExportOwners::source_of(const std::string& name) const {
+  GRAFT_TRY_ASSIGN(const std::optional<Record> record, record_of(name));
+  return record ? record->database : std::string();
+}
+
 // The user's rights in the exported database. Returns null if that database has been dropped or replaced.
-std::shared_ptr<const graph::AccessRights> ExportOwners::rights_in_source(const Record& record) const {
+std::shared_ptr<const graph::AccessRights> ExportOwners::rights_in_source(const graph::AccessRights& user,
+                                                                          const Record& record) const {
   const std::optional<graph::DatabaseRecord> source = graph::find_database(view_, record.database);
   if (!source || (!record.database_number.empty() && record.database_number != std::to_string(source->number)))
     return nullptr;
-  return graph::Owner::of(&user_, user_.user()).current_rights(view_, source->name);
+  return graph::Owner::of(&user, user.user()).current_rights(view_, source->name);
 }
 
-Result<bool> ExportOwners::may_write(const std::string& name) const {
+Result<bool> ExportOwners::may_write(const graph::AccessRights& user, const std::string& name) const {
   GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + name));
-  if (!exists || user_.is_administrator()) return true;
-  GRAFT_TRY_ASSIGN(const auto file, files_.open(folder_ + name, env::OpenMode::kRead));
-  GRAFT_TRY_ASSIGN(const std::optional<Record> record, record_of(name, *file));
+  if (!exists || user.is_administrator()) return true;
+  GRAFT_TRY_ASSIGN(const std::optional<Record> record, record_of(name));
   if (!record) return false;
-  if (record->owner().is(user_)) return true;
-  if (record->database == user_.database() && record->roles == absl::StrJoin(user_.roles(), ",")) return true;
+  if (record->owner().is(user)) return true;
+  if (record->database == user.database() && record->roles == absl::StrJoin(user.roles(), ",")) return true;
   // The first form has only a name, which may have been given to another tenant.
-  if (!record->identity.empty() || record->user != user_.user()) return false;
-  const auto rights = rights_in_source(*record);
+  if (!record->identity.empty() || record->user != user.user()) return false;
+  const auto rights = rights_in_source(user, *record);
   return rights != nullptr && rights->is_granted_for_some(graph::PrivilegeAction::kTraverse);
 }
 
-Result<bool> ExportOwners::may_read(const std::string& name, env::File& opened) const {
-  if (user_.may_read_everything()) return true;
+Result<bool> ExportOwners::may_read(const graph::AccessRights& user, const std::string& name, env::File& opened) const {
+  if (user.may_read_everything()) return true;
   GRAFT_TRY_ASSIGN(const std::optional<Record> record, record_of(name, opened));
   if (!record) return true;  // an operator has put the file there to be loaded
-  const auto rights = rights_in_source(*record);
-  if (rights == nullptr) return record->owner().is(user_);
+  const auto rights = rights_in_source(user, *record);
+  if (rights == nullptr) return record->owner().is(user);
   if (!rights->check_access().ok()) return false;
   // An exported statement can return anything that its user may see, such as users, logs, jobs and other files.
-  if (!record->owner().is(user_) && record->roles != absl::StrJoin(user_.roles(), ",")) return false;
+  if (!record->owner().is(user) && record->roles != absl::StrJoin(user.roles(), ",")) return false;
   return rights->read_access() == nullptr || record->read_rules.empty() ||
          record->read_rules == read_rules_text(*rights);
 }
@@ -145,25 +158,20 @@ Status ExportOwners::write_record(const std::string& path, const std::string& te
 }
 
 // The file that is about to be replaced keeps its record, for its current readers and for a crash before the rename.
-Status ExportOwners::publish(const std::string& name, const std::string& finished) const {
+Status ExportOwners::publish(const graph::AccessRights* user, const std::string& database, const std::string& name,
+                             const std::string& finished) const {
   GRAFT_TRY_ASSIGN(const auto exported, files_.open(finished, env::OpenMode::kRead));
   GRAFT_TRY_ASSIGN(const std::string fingerprint, export_fingerprint(*exported));
-  const std::string text =
-      Record{user_.user(),
-             user_.database(),
-             absl::StrJoin(user_.roles(), ","),
-             user_.identity(),
-             std::to_string(graph::find_database(view_, user_.database()).value_or(graph::DatabaseRecord()).number),
-             read_rules_text(user_),
-             fingerprint}
-          .text();
-  GRAFT_TRY_ASSIGN(const std::vector<Record> known, records_of(name));
-  GRAFT_TRY_ASSIGN(const bool exists, files_.exists(folder_ + name));
-  std::optional<Record> former;
-  if (exists && !known.empty()) {
-    GRAFT_TRY_ASSIGN(const auto replaced, files_.open(folder_ + name, env::OpenMode::kRead));
-    GRAFT_TRY_ASSIGN(former, record_of(name, *replaced));
+  const graph::DatabaseNo number = graph::find_database(view_, database).value_or(graph::DatabaseRecord()).number;
+  Record record{.database = database, .database_number = std::to_string(number), .fingerprint = fingerprint};
+  if (user != nullptr) {
+    record.user = user->user();
+    record.roles = absl::StrJoin(user->roles(), ",");
+    record.identity = user->identity();
+    record.read_rules = read_rules_text(*user);
   }
+  const std::string text = record.text();
+  GRAFT_TRY_ASSIGN(const std::optional<Record> former, record_of(name));
   GRAFT_TRY(files_.create_directories(folder_ + kOwnersFolder));
   GRAFT_TRY(write_record(content_record_path(name, fingerprint), text, finished + "-owner"));
   GRAFT_TRY(write_record(kOwnersFolder + owner_record_name(name), former ? text + former->text() : text,

@@ -17,26 +17,30 @@ class ExportOwners {
   // Fails with kForbidden if the relative path leads to a record or to an unfinished export.
   static Status check_not_reserved(std::string_view path);
 
-  // `user` runs a statement on `view`. All references must outlive this object.
-  ExportOwners(env::FileSystem& files, const std::string& folder, const graph::AccessRights& user,
-               const graph::GraphView& view)
-      : files_(files), folder_(folder + "/"), user_(user), view_(view.everything().unrecorded()) {}
+  // A user runs a statement on `view`. All references must outlive this object.
+  ExportOwners(env::FileSystem& files, const std::string& folder, const graph::GraphView& view)
+      : files_(files), folder_(folder + "/"), view_(view.everything().unrecorded()) {}
 
-  Result<bool> may_write(const std::string& name) const;
-  Result<bool> may_read(const std::string& name, env::File& opened) const;
-  // Renames the file at the path `finished` to `name`, after its owner has been recorded durably.
-  Status publish(const std::string& name, const std::string& finished) const;
+  Result<bool> may_write(const graph::AccessRights& user, const std::string& name) const;
+  Result<bool> may_read(const graph::AccessRights& user, const std::string& name, env::File& opened) const;
+  // The name of the database from which the file was exported. Empty if the file is missing, or is no export.
+  Result<std::string> source_of(const std::string& name) const;
+  // Renames the file at the path `finished` to `name`, after its owner has been recorded durably. `user` is null if the
+  // server has no authentication.
+  Status publish(const graph::AccessRights* user, const std::string& database, const std::string& name,
+                 const std::string& finished) const;
 
  private:
   struct Record;
   Result<std::vector<Record>> records_of(const std::string& name, const std::string& fingerprint = {}) const;
   Status write_record(const std::string& path, const std::string& text, const std::string& temporary) const;
   Result<std::optional<Record>> record_of(const std::string& name, env::File& file) const;
-  std::shared_ptr<const graph::AccessRights> rights_in_source(const Record& record) const;
+  Result<std::optional<Record>> record_of(const std::string& name) const;
+  std::shared_ptr<const graph::AccessRights> rights_in_source(const graph::AccessRights& user,
+                                                              const Record& record) const;
 
   env::FileSystem& files_;
   const std::string folder_;
-  const graph::AccessRights& user_;
   const graph::GraphView view_;
 };
 

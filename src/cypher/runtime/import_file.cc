@@ -168,8 +168,8 @@ ImportFile open_import(QueryContext& context, const std::string& reader, const s
     throw_error(plain.error());
   if (rights != nullptr) {
     const size_t slash = real->rfind('/');
-    const Result<bool> allowed = ExportOwners(*directory->files, real->substr(0, slash), *rights, context.view())
-                                     .may_read(real->substr(slash + 1), **file);
+    const Result<bool> allowed = ExportOwners(*directory->files, real->substr(0, slash), context.view())
+                                     .may_read(*rights, real->substr(slash + 1), **file);
     if (!allowed.ok()) refuse_import("The owner of '" + url + "' cannot be read: " + allowed.error().message);
     if (!*allowed) {
       throw_error(ErrorCode::kForbidden,

@@ -109,7 +109,31 @@ AccessRights::AccessRights(const GraphView& view, std::string user, std::string_
     identity_ = user_identity(user_, *record);
     password_change_required_ = record->password_change_required;
     active_ = !record->suspended;
-    if (active_) read_roles(view, *record);
+  }
+  in_all_databases_ =
+      std::make_shared<std::vector<Privilege>>(active_ ? read_roles(view, *record) : std::vector<Privilege>());
+  choose_privileges();
+}
+
+AccessRights::AccessRights(const AccessRights& elsewhere, std::string_view database)
+    : user_(elsewhere.user_),
+      database_(database),
+      given_home_(elsewhere.given_home_),
+      home_(elsewhere.home_),
+      identity_(elsewhere.identity_),
+      version_(elsewhere.version_),
+      home_version_(elsewhere.home_version_.load()),
+      roles_(elsewhere.roles_),
+      in_all_databases_(elsewhere.in_all_databases_),
+      external_(elsewhere.external_),
+      active_(elsewhere.active_),
+      password_change_required_(elsewhere.password_change_required_) {
+  choose_privileges();
+}
+
+void AccessRights::choose_privileges() {
+  for (const Privilege& p : *in_all_databases_) {
+    if (concerns(p, database_)) privileges_.push_back(p);
   }
   read_access_ = ReadAccess::of(read_rules(privileges_));
   unlimited_ =
@@ -127,23 +151,24 @@ bool AccessRights::hold_in(const GraphView& view) const {
   return true;
 }
 
-void AccessRights::read_roles(const GraphView& view, const UserRecord& user) {
+std::vector<Privilege> AccessRights::read_roles(const GraphView& view, const UserRecord& user) {
   roles_ = user.roles;
   roles_.emplace_back(kPublicRole);
   std::sort(roles_.begin(), roles_.end());
-  const auto add = [&](const Privilege& p) { (concerns(p, database_) ? privileges_ : elsewhere_).push_back(p); };
+  std::vector<Privilege> privileges;
   for (const std::string& name : roles_) {
     const std::optional<RoleRecord> role = find_role(view, name);
     if (!role || role->disabled) continue;
     for (const Privilege& p : role->privileges) {
-      if (!is_system_database(p.database)) add(p);
+      if (!is_system_database(p.database)) privileges.push_back(p);
       if (!p.deny || p.database != "HOME" || !needs_graph(p.action)) continue;
       for (Privilege each = p; std::string& database : constituents_of(view.unrecorded(), home_)) {
         each.database = std::move(database);
-        add(each);
+        privileges.push_back(each);
       }
     }
   }
+  return privileges;
 }
 
 bool AccessRights::concerns(const Privilege& privilege, std::string_view database) const {
@@ -157,7 +182,7 @@ std::string AccessRights::on_graph(std::string_view what, std::string_view verdi
 
 bool AccessRights::has_denial(absl::FunctionRef<bool(const Privilege&)> is_meant) const {
   const auto denies = [&](const Privilege& p) { return p.deny && is_meant(p); };
-  return std::ranges::any_of(privileges_, denies) || std::ranges::any_of(elsewhere_, denies);
+  return std::ranges::any_of(*in_all_databases_, denies);
 }
 
 // One who is denied nothing can assign any privilege, and so needs none for the other databases.
@@ -209,12 +234,10 @@ bool AccessRights::allows(PrivilegeAction action, std::string_view name) const {
 
 bool AccessRights::allows_in(std::string_view database, PrivilegeAction action, std::string_view name) const {
   bool granted = false;
-  for (const std::vector<Privilege>* list : {&privileges_, &elsewhere_}) {
-    for (const Privilege& p : *list) {
-      if (!concerns(p, database) || !covers(p.action, action) || !is_named(p, name)) continue;
-      if (p.deny) return false;
-      granted = true;
-    }
+  for (const Privilege& p : *in_all_databases_) {
+    if (!concerns(p, database) || !covers(p.action, action) || !is_named(p, name)) continue;
+    if (p.deny) return false;
+    granted = true;
   }
   return granted;
 }

@@ -28,6 +28,8 @@ class AccessRights {
   // given_roles: those of a user from an identity provider, who has no record; null for all others.
   AccessRights(const GraphView& view, std::string user, std::string_view database = kDefaultDatabase,
                const std::vector<std::string>* given_roles = nullptr);
+  // The same user's rights in another database.
+  AccessRights(const AccessRights& elsewhere, std::string_view database);
 
   // Whether they still hold in `view`.
   bool hold_in(const GraphView& view) const;
@@ -84,7 +86,8 @@ class AccessRights {
   std::string description() const;
 
  private:
-  void read_roles(const GraphView& view, const UserRecord& user);
+  std::vector<Privilege> read_roles(const GraphView& view, const UserRecord& user);
+  void choose_privileges();
   bool concerns(const Privilege& privilege, std::string_view database) const;
   std::string on_graph(std::string_view what, std::string_view verdict) const;
   bool has_denial(absl::FunctionRef<bool(const Privilege&)> is_meant) const;  // in any database
@@ -96,8 +99,8 @@ class AccessRights {
   const Sum128 version_;
   mutable std::atomic<uint64_t> home_version_;  // the last database_version in which given_home_ stood for home_
   std::vector<std::string> roles_;
+  std::shared_ptr<const std::vector<Privilege>> in_all_databases_;
   std::vector<Privilege> privileges_;  // those that concern the database or the DBMS
-  std::vector<Privilege> elsewhere_;   // those that concern only other databases
   const bool external_;
   bool active_ = false, password_change_required_ = false, unlimited_ = false;
   std::shared_ptr<const ReadAccess> read_access_;

@@ -19,7 +19,7 @@ constexpr std::string_view kDatabasePrefix = "database/", kNumberPrefix = "datab
 // Each form adds fields at the end, and is written only if one of them is set.
 constexpr uint8_t kDatabaseForm = 1, kDatabaseFormWithLimits = 2, kDatabaseFormWithExpiry = 3,
                   kDatabaseFormWithKeptGraphs = 4, kDatabaseFormWithLanguage = 5, kDatabaseFormWithNesting = 6,
-                  kDatabaseFormWithComposite = 7;
+                  kDatabaseFormWithComposite = 7, kDatabaseFormWithReads = 8;
 constexpr size_t kLongestShownName = 80;  // bytes
 
 std::string folded_name(std::string_view name) { return absl::AsciiStrToLower(std::string(name)); }
@@ -201,7 +201,7 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   const uint8_t enrichment = in.u8();
   if (enrichment != 0) options.enrichment = static_cast<Enrichment>(enrichment - 1);
   options.description = in.bytes();
-  if (form < kDatabaseForm || form > kDatabaseFormWithComposite) return std::nullopt;
+  if (form < kDatabaseForm || form > kDatabaseFormWithReads) return std::nullopt;
   if (form >= kDatabaseFormWithLimits) {
     TenantLimits& limits = options.limits;
     for (auto* number : {&limits.memory_bytes, &limits.transactions, &limits.timeout_ms, &limits.threads})
@@ -215,6 +215,7 @@ std::optional<DatabaseRecord> decode_database(std::string_view record) {
   if (form >= kDatabaseFormWithLanguage) options.cypher25 = in.u8() != 0;
   if (form >= kDatabaseFormWithNesting) options.nested_properties = in.u8() != 0;
   if (form >= kDatabaseFormWithComposite) database.composite = in.u8() != 0;
+  if (form >= kDatabaseFormWithReads) options.linearizable_reads = in.u8() != 0;
   if (!in.ok() || !in.done() || enrichment > 3) return std::nullopt;
   return database;
 }
@@ -223,7 +224,8 @@ std::string encode_database(const DatabaseRecord& database) {
   std::string record;
   ByteWriter out(&record);
   const TenantLimits& limits = database.options.limits;
-  const uint8_t form = database.composite                                        ? kDatabaseFormWithComposite
+  const uint8_t form = database.options.linearizable_reads                       ? kDatabaseFormWithReads
+                       : database.composite                                      ? kDatabaseFormWithComposite
                        : database.options.nested_properties                      ? kDatabaseFormWithNesting
                        : database.options.cypher25                               ? kDatabaseFormWithLanguage
                        : database.options.max_snapshots || database.undrops != 0 ? kDatabaseFormWithKeptGraphs
@@ -255,6 +257,7 @@ std::string encode_database(const DatabaseRecord& database) {
   if (form >= kDatabaseFormWithLanguage) out.u8(options.cypher25 ? 1 : 0);
   if (form >= kDatabaseFormWithNesting) out.u8(options.nested_properties ? 1 : 0);
   if (form >= kDatabaseFormWithComposite) out.u8(database.composite ? 1 : 0);
+  if (form >= kDatabaseFormWithReads) out.u8(options.linearizable_reads ? 1 : 0);
   return record;
 }
 

@@ -7,6 +7,7 @@
 //   database-alias/A   the name of the database for which A stands
 //   database-alias-properties/A  a map, if A has properties
 //   database-counts    DatabaseCounts
+//   database-linearizable  exists once any database has had linearizable reads
 //
 // A composite database has a record and an empty graph. Its name is a namespace: all names that begin with that name
 // and a dot are aliases, its constituents.
@@ -31,6 +32,8 @@ namespace graft::graph {
 inline constexpr std::string_view kDefaultDatabase = "default", kDefaultAlias = "neo4j";
 // The `system` database has no graph, and runs only statements about the server.
 inline constexpr std::string_view kSystemDatabase = "system";
+
+inline constexpr uint8_t kFormatWithLinearizableReads = 11;
 
 // The level of detail in change stream events (the option txLogEnrichment).
 enum class Enrichment : uint8_t { kOff, kDiff, kFull };
@@ -70,6 +73,7 @@ struct DatabaseOptions {
   std::optional<uint64_t> max_snapshots;  // maxSnapshots
   bool cypher25 = false;                  // defaultLanguage
   bool nested_properties = false;         // nestedProperties
+  bool linearizable_reads = false;        // reads
   bool operator==(const DatabaseOptions&) const = default;
 };
 
@@ -125,6 +129,7 @@ Status check_writable(const DatabaseRecord& database);   // includes check_onlin
 
 inline constexpr std::string_view kDatabaseRecordPrefix = "database";  // the common prefix of all keys in this file
 inline constexpr std::string_view kDatabaseCountsKey = "database-counts";
+inline constexpr std::string_view kLinearizableReadsKey = "database-linearizable";
 inline constexpr std::string_view kDroppedRecord = "-";
 std::string database_key(std::string_view name);
 std::string database_number_key(DatabaseNo number);

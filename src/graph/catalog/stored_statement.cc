@@ -47,7 +47,7 @@ bool is_well_formed(const StoredStatement& statement) {
   switch (statement.kind) {
     case StoredStatement::Kind::kTrigger:
       return statement.occasion == kBeforeCommit || statement.occasion == kAfterCommit;
-    case StoredStatement::Kind::kJob: return statement.occasion >= kOnce && statement.occasion <= kUntilZero;
+    case StoredStatement::Kind::kJob: return statement.occasion >= kOnce && statement.occasion <= kOnSchedule;
     case StoredStatement::Kind::kProcedure: return statement.occasion == kCall;
     case StoredStatement::Kind::kFunction: return statement.occasion == kCall && statement.outputs.size() == 1;
   }
@@ -67,14 +67,19 @@ JobOptions JobOptions::of(const StoredStatement& job) {
   if (stored.type() != ValueType::kList || stored.list_size() < 3 || !has(0, ValueType::kString) ||
       !has(1, ValueType::kInteger) || !has(2, ValueType::kBoolean))
     return {.name = job.name};
-  return {std::string(stored.list_item(0).as_string()), stored.list_item(1).as_integer(),
-          stored.list_item(2).as_boolean(),
-          stored.list_size() > 3 && has(3, ValueType::kBoolean) && stored.list_item(3).as_boolean()};
+  JobOptions options{std::string(stored.list_item(0).as_string()), stored.list_item(1).as_integer(),
+                     stored.list_item(2).as_boolean(),
+                     stored.list_size() > 3 && has(3, ValueType::kBoolean) && stored.list_item(3).as_boolean()};
+  if (stored.list_size() > 5 && has(4, ValueType::kString) && has(5, ValueType::kString))
+    options.schedule = {std::string(stored.list_item(4).as_string()), std::string(stored.list_item(5).as_string())};
+  return options;
 }
 
 Value JobOptions::encode() const {
-  return Value::list(
-      {Value::string(name), Value::integer(place), Value::boolean(commits_batches), Value::boolean(is_waiting)});
+  List items{Value::string(name), Value::integer(place), Value::boolean(commits_batches), Value::boolean(is_waiting)};
+  if (schedule != Schedule())
+    items.insert(items.end(), {Value::string(schedule.expression), Value::string(schedule.zone)});
+  return Value::list(std::move(items));
 }
 
 void encode_stored_statement(const StoredStatement& statement, ByteWriter* out) {

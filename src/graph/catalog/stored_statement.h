@@ -14,6 +14,15 @@
 
 namespace graft::graph {
 
+inline constexpr uint8_t kFormatWithSchedules = 11;
+
+// The times of day at which a job runs.
+struct Schedule {
+  std::string expression;  // cron's
+  std::string zone;        // a name or an offset, as datetime() takes it
+  bool operator==(const Schedule&) const = default;
+};
+
 struct JobOptions {
   // Submitted jobs of one name wait for each other. Each has a StoredStatement::name of its own.
   std::string name;   // as the user gave it
@@ -21,6 +30,7 @@ struct JobOptions {
   bool commits_batches = false;
   // The job is known not to have ended, so nobody has to read its progress for that.
   bool is_waiting = false;
+  Schedule schedule = {};  // only for Occasion::kOnSchedule
 
   static JobOptions of(const StoredStatement& job);
   Value encode() const;
@@ -36,6 +46,7 @@ struct StoredStatement {
     kOnce,
     kRepeatedly,
     kUntilZero,  // repeatedly, as long as the statement returns a positive number
+    kOnSchedule,
   };
   enum class State : uint8_t {
     kActive,
@@ -86,6 +97,7 @@ struct StoredStatement {
   Sum128 key_hash() const { return hash128(name, static_cast<uint64_t>(kind)); }
 
   bool runs_in_background() const { return occasion > Occasion::kBeforeCommit; }
+  bool is_endless_job() const { return occasion == Occasion::kRepeatedly || occasion == Occasion::kOnSchedule; }
   bool guards_commits() const { return occasion == Occasion::kBeforeCommit && state != State::kStopped; }
   std::string title() const;  // for messages: "trigger 'name'"
 };

@@ -27,19 +27,23 @@ std::string encode_progress(const StoredProgress& progress) {
   out.u8(progress.done ? 1 : 0);
   out.bytes(progress.cursor);
   out.bytes(std::string_view(progress.error).substr(0, error_bytes));
-  const bool was_separated = progress.separated_at || progress.kept.pieces != 0;
-  if (!progress.in_batches && progress.pauses.empty() && !was_separated) return bytes;
+  const bool has_run = progress.last_run.ended_ms != 0;
+  const bool has_later_fields = progress.separated_at || progress.kept.pieces != 0 || has_run;
+  if (!progress.in_batches && progress.pauses.empty() && !has_later_fields) return bytes;
   out.u8(progress.in_batches ? 1 : 0);
   out.varint(progress.pauses.size());
   for (const StoredProgress::Pause& pause : progress.pauses) {
     out.varint(pause.after_tx);
     out.varint(pause.last_tx);
   }
-  if (!was_separated) return bytes;
+  if (!has_later_fields) return bytes;
   const StoredProgress::Kept& kept = progress.kept;
   for (const uint64_t number : {kept.pieces, kept.commits, kept.offset, kept.events, progress.lost_commits})
     out.varint(number);
   out.varint(progress.separated_at ? *progress.separated_at + 1 : 0);
+  if (!has_run) return bytes;
+  out.varint(progress.last_run.ended_ms);
+  out.u8(progress.last_run.failed ? 1 : 0);
   return bytes;
 }
 
@@ -57,6 +61,7 @@ StoredProgress decode_progress(const std::optional<Receipt>& receipt) {
     progress.lost_commits = in.varint();
     if (const uint64_t tx = in.varint(); tx != 0) progress.separated_at = tx - 1;
   }
+  if (!in.done()) progress.last_run = {in.varint(), in.u8() != 0};
   return in.ok() ? progress : StoredProgress();
 }
 
@@ -104,7 +109,7 @@ bool is_scheduled(const GraphView& view, const StoredStatement& statement, const
 
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms) {
   const uint64_t left_ms = progress.due_ms - std::min(progress.due_ms, now_ms);
-  return left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
+  return job.occasion != StoredStatement::Occasion::kOnSchedule && left_ms > 2000 * job.interval_seconds ? 0 : left_ms;
 }
 
 Status pause_background_statements(GraphMutations& transaction, bool ends_history) {

@@ -37,6 +37,12 @@ struct StoredProgress {
   uint64_t lost_commits = 0;  // the trigger cannot resume until a user gives them up
   std::optional<uint64_t> separated_at =
       std::nullopt;  // the commit of the graph's new history that stands for `cursor`
+  struct Run {
+    uint64_t ended_ms = 0;  // since 1970; 0 if the job has not run
+    bool failed = false;
+    bool operator==(const Run&) const = default;
+  };
+  Run last_run = {};  // of a job
 
   bool skips(uint64_t tx) const;
   uint64_t commits_between(uint64_t after_tx, uint64_t last_tx) const;  // without those that it skips
@@ -57,7 +63,8 @@ Status write_progress(GraphMutations& transaction, const StoredStatement& statem
 // Whether the statement has background work to do, now or later.
 bool is_scheduled(const GraphView& view, const StoredStatement& statement, const StoredProgress& progress);
 
-// Returns 0 if the job is due. After the clocks have been set back, a job waits at most twice its interval.
+// Returns 0 if the job is due. After the clocks have been set back, a job with an interval waits at most twice that
+// interval. A job with a schedule waits for its time, because the earlier times have had their runs.
 uint64_t time_until_due_ms(const StoredStatement& job, const StoredProgress& progress, uint64_t now_ms);
 
 // For a restore, so that no job changes old data before a user could inspect that data.

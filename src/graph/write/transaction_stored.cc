@@ -8,6 +8,7 @@
 
 #include "graph/access/access_rights.h"
 #include "graph/history/entity_set.h"
+#include "graph/read/stored_format.h"
 #include "graph/write/databases/kept_backlog.h"
 #include "graph/write/stored_progress.h"
 #include "graph/write/transaction_state.h"
@@ -100,6 +101,9 @@ void GraphMutations::State::change_stored_statement(const StoredStatementPtr& st
 }
 
 Status GraphMutations::State::put_stored_statement(const StoredStatementPtr& statement) {
+  if (is_checked() && statement->occasion == StoredStatement::Occasion::kOnSchedule &&
+      !writer.may_write(kFormatWithSchedules))
+    return format_is_too_old("A job with a schedule", kFormatWithSchedules);
   if (is_checked()) GRAFT_TRY(check_room_for_definition(writer.catalog(), *statement));
   change_stored_statement(statement, false);
   return {};

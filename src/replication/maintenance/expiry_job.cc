@@ -13,6 +13,8 @@ namespace graft::replication {
 namespace {
 
 constexpr env::Duration kExpiryInterval = std::chrono::milliseconds(250);
+constexpr env::Duration kShortestExpiryWait = std::chrono::milliseconds(1);  // until the next poll
+constexpr env::Duration kLongestExpiryWait = std::chrono::hours(24);
 constexpr size_t kExpiryLooksAtOnce = 1024;     // databases
 constexpr size_t kMaxSkippedEntities = 10'000;  // of one index
 constexpr env::Duration kRetrySkippedAfter = std::chrono::minutes(1);
@@ -85,7 +87,8 @@ ExpiryJob::ExpiryJob(SliceDriver& slices, const StatusBoard& board, const env::C
                     .Register(metrics)
                     .Add({})) {}
 
-void ExpiryJob::follow(const storage::VersionRef& version) {
+void ExpiryJob::follow(const MaintenanceRound& round) {
+  const storage::VersionRef& version = round.version;
   std::vector<graph::DatabaseNo> changed = version.changed_roots(&seen_roots_);
   changed.push_back(0);
   for (const graph::DatabaseNo database : changed) {
@@ -94,33 +97,54 @@ void ExpiryJob::follow(const storage::VersionRef& version) {
     if (std::exchange(watched.catalog, view.meta().sums.catalog) != view.meta().sums.catalog)
       watched.rules = graph::expiry_rules(view.catalog_data());
     const bool has_receipts = graph::ReceiptReader(view.reader(), view.meta()).sum() != Sum128();
-    if (has_receipts || !watched.rules.empty()) expiring_.insert(database);
-    else expiring_.erase(database);
+    if (has_receipts || !watched.rules.empty()) agenda_.add(database, round.now);
     if (!has_receipts && watched.catalog == Sum128()) databases_.erase(database);
+  }
+  // The options of any database may have changed.
+  if (const Sum128 records = graph::GraphView(version).system_sum(); std::exchange(records_, records) != records) {
+    for (const auto& [database, watched] : databases_) agenda_.add(database, round.now);
   }
 }
 
 void ExpiryJob::on_leadership_lost() {
   seen_roots_ = {};
-  expiring_.clear();
+  agenda_ = {};
   databases_.clear();
 }
 
+// Starts the deletion of expired data. Returns a time for which nothing else can expire unless the database changes.
+env::Duration ExpiryJob::look_at(const graph::GraphView& view, const std::vector<graph::ExpiryRule>& rules,
+                                 env::Duration now) {
+  const auto has_expired_after = [&](env::Duration time) {
+    return graph::has_expired(view, rules, (now + time) / std::chrono::milliseconds(1));
+  };
+  if (slices_.is_running(SlicedWork::Kind::kExpiry, view.database())) return kShortestExpiryWait;
+  for (env::Duration time = kLongestExpiryWait; time > kExpiryInterval; time /= 8) {
+    if (!has_expired_after(time))
+      return view.pin_cancelled() ? kShortestExpiryWait : time;  // damaged pages read as absent
+  }
+  if (has_expired_after({}))
+    slices_.start(SlicedWork::Kind::kExpiry, view.database(), std::make_shared<Deletion>(*this));
+  return kShortestExpiryWait;
+}
+
 env::Duration ExpiryJob::poll(const MaintenanceRound& round) {
-  follow(round.version);
+  follow(round);
   if (clock_.monotonic() >= retry_skipped_at_) {
     retry_skipped_at_ = clock_.monotonic() + kRetrySkippedAfter;
-    for (auto& [database, watched] : databases_)
-      for (graph::ExpiryRule& rule : watched.rules) rule.skipped.clear();
+    for (auto& [database, watched] : databases_) {
+      for (graph::ExpiryRule& rule : watched.rules)
+        if (!std::exchange(rule.skipped, {}).empty()) agenda_.add(database, round.now);
+    }
   }
-  auto at = expiring_.lower_bound(next_);
-  for (size_t looks = 0; at != expiring_.end() && looks < kExpiryLooksAtOnce; ++at, ++looks) {
-    if (!slices_.is_running(SlicedWork::Kind::kExpiry, *at) &&
-        graph::has_expired(graph::GraphView(round.version.in(*at)), databases_[*at].rules,
-                           static_cast<int64_t>(round.now_ms())))
-      slices_.start(SlicedWork::Kind::kExpiry, *at, std::make_shared<Deletion>(*this));
+  for (size_t looks = 0; looks < kExpiryLooksAtOnce; ++looks) {
+    const std::optional<graph::DatabaseNo> database = agenda_.take_due(round.now);
+    if (!database) break;
+    if (const auto watched = databases_.find(*database); watched != databases_.end()) {
+      const graph::GraphView view(round.version.in(*database));
+      agenda_.add(*database, round.now + look_at(view, watched->second.rules, round.now));
+    }
   }
-  next_ = at == expiring_.end() ? 0 : *at;
   return kExpiryInterval;
 }
 

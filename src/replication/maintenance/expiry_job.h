@@ -5,11 +5,12 @@
 
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <vector>
 
 #include "graph/write/maintenance/expiry.h"
 #include "replication/commit/stepped/slice_driver.h"
+#include "replication/maintenance/agenda.h"
 #include "replication/maintenance/maintenance_job.h"
 
 namespace graft::replication {
@@ -28,7 +29,8 @@ class ExpiryJob final : public MaintenanceJob {
     std::vector<graph::ExpiryRule> rules;
   };
 
-  void follow(const storage::VersionRef& version);
+  void follow(const MaintenanceRound& round);
+  env::Duration look_at(const graph::GraphView& view, const std::vector<graph::ExpiryRule>& rules, env::Duration now);
   bool skip(const graph::GraphView& view, graph::IndexId index, uint64_t entity, const Error& why);
 
   SliceDriver& slices_;
@@ -36,9 +38,9 @@ class ExpiryJob final : public MaintenanceJob {
   const env::Clock& clock_;
 
   storage::RootMap seen_roots_;
+  std::optional<Sum128> records_;                   // the checksum of the system records, as of the last poll
   std::map<graph::DatabaseNo, Watched> databases_;  // the databases that have a catalog or receipts
-  std::set<graph::DatabaseNo> expiring_;            // the subset with expiry rules or receipts
-  graph::DatabaseNo next_ = 0;                      // where the scan of expiring_ resumes
+  Agenda agenda_;                                   // by the cluster's time
   env::Duration retry_skipped_at_{0};
   prometheus::Counter& failures_;
 };

@@ -18,7 +18,8 @@
 //      unused symbol tables are freed; open transactions continue on the next leader
 //   9  the history records which statement a batch belongs to; properties hold maps and nested lists
 //  10  an undo protects the history; the privilege READ HISTORY
-//  11  closed rules share their keys; the history records all that a commit has undone, and whether triggers see it
+//  11  closed rules share their keys; the history records all that a commit has undone, and whether triggers see it;
+//      jobs have schedules; a database's reads can be linearizable
 
 #include <cstdint>
 #include <string>

@@ -14,6 +14,7 @@
 #include "graph/access/database_records.h"
 #include "graph/write/databases/database_description.h"
 #include "graph/write/databases/graph_copy.h"
+#include "graph/write/databases/templates.h"
 
 namespace graft::replication {
 class ClientWrite;
@@ -28,6 +29,7 @@ struct RunningCopy {
   graph::DatabaseNo root = 0;                                     // of the source, which is a database or a snapshot
   std::shared_ptr<const graph::GraphView> source;                 // its past state; null for a copy that shares pages
   std::shared_ptr<const graph::DatabaseDescription> description;  // once the target exists
+  std::shared_ptr<const graph::TemplateState> template_state;     // the same; null unless the source is a template
   graph::ReceiptFilter receipts;
   graph::DatabaseNo first_possible_target = 0;
   std::atomic<graph::DatabaseNo> target = 0;  // 0: not known yet

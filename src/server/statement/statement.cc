@@ -150,6 +150,7 @@ cypher::ExecutionOptions execution_options(const StatementSetting& setting, cons
   options.change_wait = statement.change_wait;
   options.server_calls = statement.server_calls;
   options.copy = statement.copy;
+  options.is_stored = setting.is_stored;
   options.other_graphs = statement.other_graphs;
   if (statement.run != nullptr) options.report = {statement.run, &statement.run->report};
   if (services.statistics != nullptr) options.scans = &services.statistics->scans();

@@ -55,6 +55,7 @@ Result<cypher::OpenedGraph> StatementGraphs::open(std::string_view name, env::Du
   GRAFT_TRY(graph::check_has_graph(setting.database->record));
   GRAFT_TRY(graph::check_online(setting.database->record));
   if (writes_ && !setting.database->is_past()) return write_beside_other_graph(fmt::format("'{}'", name));
+  if (!setting.database->same_as(*setting_.database)) GRAFT_TRY(check_fresh_enough(*setting.database, freshness_));
   setting.choose_tenant(false);
   GRAFT_TRY_ASSIGN(std::shared_ptr<const TenantPlace> place, take_place(setting));
 
@@ -79,6 +80,16 @@ Error write_beside_other_graph(std::string_view graph) {
                       "database may change before the commit. Read a fixed state of it with USE ... AT, or read it in "
                       "a transaction of its own and pass the rows as parameters.",
                       graph)};
+}
+
+Status check_fresh_enough(const DatabaseChoice& other, Freshness freshness) {
+  if (!other.record.options.linearizable_reads || other.is_past() || freshness == Freshness::kLinearizable) return {};
+  return Error{
+      ErrorCode::kSemantic,
+      fmt::format("The database '{}' has linearizable reads, but this transaction began elsewhere and may lack "
+                  "its latest commits. Read that database in the transaction's first statement, or use the "
+                  "access mode WRITE.",
+                  other.name())};
 }
 
 }  // namespace graft::server

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "server/statement/past_versions.h"
+#include "server/statement/start_action.h"
 #include "server/statement/statement.h"
 
 namespace graft::server {
@@ -15,10 +16,12 @@ namespace graft::server {
 class StatementGraphs final : public cypher::OtherGraphs {
  public:
   // A statement that `writes` cannot open the present of another database, because its commit does not validate that.
-  StatementGraphs(StatementSetting setting, const Statement& statement, storage::VersionRef version, bool writes)
+  StatementGraphs(StatementSetting setting, const Statement& statement, storage::VersionRef version,
+                  Freshness freshness, bool writes)
       : setting_(std::move(setting)),
         limits_{.timeout = statement.timeout, .canceller = statement.canceller, .timeout_code = statement.timeout_code},
         version_(std::move(version)),
+        freshness_(freshness),
         writes_(writes) {}
 
   Result<cypher::OpenedGraph> open(std::string_view name, env::Duration now) override;
@@ -31,6 +34,7 @@ class StatementGraphs final : public cypher::OtherGraphs {
   const StatementSetting setting_;
   const Statement limits_;  // for rebuilding the past
   const storage::VersionRef version_;
+  const Freshness freshness_;  // of that version
   const bool writes_;
   std::optional<env::Duration> now_;
   std::map<const Tenant*, std::weak_ptr<const TenantPlace>> places_;  // the parts of one database share a place
@@ -40,5 +44,7 @@ class StatementGraphs final : public cypher::OtherGraphs {
 // The error for a transaction that would both write and read the present of another database. `graph` describes that
 // database.
 Error write_beside_other_graph(std::string_view graph);
+// Fails if the reads of another database have to be linearizable, and the transaction's version is not.
+Status check_fresh_enough(const DatabaseChoice& other, Freshness freshness);
 
 }  // namespace graft::server

@@ -40,6 +40,10 @@ Result<StartAction> StatementStart::attempt(RunOn role) {
   const Status admitted = plan_and_admit(now, &facts, &view);
   admitted_ = view != nullptr;
   if (!admitted.ok()) {
+    // A grant, an index or a named procedure is a commit too, which a linearizable read has to see.
+    if (facts.refusal == Refusal::kNone && has_linearizable_reads() && !now.cut_off)
+      facts.refusal = Refusal::kByRecords;
+    if (has_linearizable_reads()) facts.needed = Freshness::kLinearizable;
     if (facts.refusal == Refusal::kNone) facts.refusal = Refusal::kFinal;
     // A member that is cut off cannot know that a database does not exist: it may have missed its creation.
     if (now.cut_off && facts.refusal != Refusal::kFinal) return Error(*now.cut_off);
@@ -121,6 +125,9 @@ Status StatementStart::admit_parts(const graph::GraphView& view, StartFacts* fac
   if (graphs.has_moment) facts->needed = Freshness::kLinearizable;
   if (!graphs.other_present) return {};
   if (prepared_->effects().writes()) return write_beside_other_graph(*graphs.other_present);
+  // Rows can choose the graphs, so any database may be among them.
+  if (!view.everything().unrecorded().system_record(graph::kLinearizableReadsKey).empty())
+    facts->needed = Freshness::kLinearizable;
   return read_other_database(*std::move(graphs.other_present));
 }
 
@@ -136,9 +143,12 @@ void StatementStart::describe(const StartVersion& version, const graph::GraphVie
   if (plain && !writes) {
     // Polls of a change stream must be linearizable: a lagging member would move the client's cursor back, or reject
     // the cursor as being in the future.
-    const bool latest = request_.mode == AccessMode::kWrite || effects.has(Effect::kFollowsChanges);
+    const bool latest =
+        request_.mode == AccessMode::kWrite || effects.has(Effect::kFollowsChanges) || has_linearizable_reads();
     facts->needed = std::max(facts->needed, latest ? Freshness::kLinearizable : Freshness::kBookmarks);
   }
+  // The first statement of an explicit transaction chooses the version for all later ones.
+  if (in_transaction_ && has_linearizable_reads()) facts->needed = Freshness::kLinearizable;
   facts->needs_leadership = writes && !version.may_write;
   if (effects.has(Effect::kSearchesText) && !explains && !in_past && !waited_for_indexes_) {
     awaited_indexes_ = unfinished_searched_indexes(query, started_, view);
@@ -173,8 +183,8 @@ Result<bool> StatementStart::run(const StartVersion& version, PastVersions::View
   const bool explains = prepared_->mode() == cypher::QueryMode::kExplain;
   const bool has_parts = prepared_->effects().has(Effect::kHasParts);
   if (has_parts && !setting_.is_stored) {
-    started_.other_graphs = std::make_shared<StatementGraphs>(setting_, started_, present()->version(),
-                                                              !explains && prepared_->effects().writes());
+    started_.other_graphs = std::make_shared<StatementGraphs>(
+        setting_, started_, present()->version(), version.freshness, !explains && prepared_->effects().writes());
   }
   if (explains && has_parts) {  // only an execution plans the parts
     GRAFT_TRY_ASSIGN(result_, runner_.run(std::move(view), nullptr, facts.role));

@@ -105,6 +105,7 @@ class StatementStart : public std::enable_shared_from_this<StatementStart> {
   std::shared_ptr<StatementResult> result_;
 
  private:
+  bool has_linearizable_reads() const { return setting_.database->record.options.linearizable_reads; }
   // Sets *view to the user's view of the current graph, or leaves it null if planning is not possible on this role.
   Status plan_and_admit(const StartVersion& version, StartFacts* facts, PastVersions::View* view);
   Status admit_parts(const graph::GraphView& view, StartFacts* facts);

@@ -16,7 +16,8 @@ namespace graft::server {
 namespace {
 
 constexpr env::Duration kStoredPollInterval = std::chrono::milliseconds(250);
-constexpr env::Duration kStoredCheckInterval = std::chrono::seconds(1);  // of a statement that has nothing to do
+constexpr env::Duration kStoredCheckInterval = std::chrono::seconds(1);  // of a statement that runs or fails
+constexpr env::Duration kNoStoredCheck = env::Duration::max();
 constexpr env::Duration kFirstStoredRetry = std::chrono::milliseconds(100);
 constexpr uint32_t kMaxStoredRetryDoublings = 8;  // about 25 s
 constexpr uint32_t kUnreportedAttempts = 3;       // conflicts and handovers are no failures
@@ -51,7 +52,9 @@ BackgroundStatements::BackgroundStatements(std::shared_ptr<OwnerSessions> sessio
                    .Register(metrics)
                    .Add({})) {}
 
-void BackgroundStatements::report_failing(size_t count) {
+void BackgroundStatements::report_failing() {
+  size_t count = 0;
+  for (const auto& [database, failing] : failing_statements_) count += failing;
   failing_.Set(static_cast<double>(count));
   if (count == 0) return problems_->clear(replication::ProblemKind::kStoredStatement);
   problems_->raise(replication::ProblemKind::kStoredStatement,
@@ -71,7 +74,11 @@ void BackgroundStatements::on_leadership_lost() {
     }
   }
   release_roots();
-  report_failing(0);
+  with_after_triggers_.clear();
+  failing_statements_.clear();
+  agenda_ = {};
+  awaiting_place_.clear();
+  report_failing();
 }
 
 // Both lists have the same order, and nearly all their definitions are the same objects.
@@ -106,10 +113,36 @@ void BackgroundStatements::follow(const graph::GraphView& view) {
   const bool exists = graph::database_of(view).has_value();  // snapshots and dropped databases have catalogs too
   if (std::exchange(database.catalog, view.meta().sums.catalog) != view.meta().sums.catalog || !exists)
     follow_catalog(view, exists, &database);
+  with_after_triggers_.erase(view.database());
   for (const auto& tracked : database.statements) {
-    if (tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit) tracked->next_check = {};
+    const bool follows_commits = tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit;
+    if (follows_commits) with_after_triggers_.insert(view.database());
+    check_soon(*tracked, follows_commits ? env::Duration(0) : now() + kStoredCheckInterval);
   }
-  if (database.statements.empty()) databases_.erase(view.database());
+  if (database.may_start_run) agenda_.add(view.database(), {});
+  if (!database.statements.empty()) return;
+  databases_.erase(view.database());
+  failing_statements_.erase(view.database());
+}
+
+// A change of users, of a database's state or of the cluster's clocks can concern any statement.
+void BackgroundStatements::follow_records_and_clock(const replication::MaintenanceRound& round) {
+  const Sum128 records = graph::GraphView(round.version).system_sum();
+  const env::Duration offset = round.now - now();
+  if (now() < checked_all_at_ + kStoredCheckInterval ||
+      (records == records_ && std::chrono::abs(offset - clock_offset_) < kStoredCheckInterval))
+    return;
+  records_ = records;
+  clock_offset_ = offset;
+  checked_all_at_ = now();
+  for (const auto& [number, database] : databases_) {
+    for (const auto& tracked : database.statements) check_soon(*tracked, {});
+  }
+}
+
+void BackgroundStatements::check_soon(Tracked& tracked, env::Duration time) {
+  tracked.next_check = std::min(tracked.next_check, time);
+  agenda_.add(tracked.database, tracked.next_check);
 }
 
 env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& round) {
@@ -118,35 +151,50 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
   follow(graph::GraphView(round.version.in(0)));
   for (const graph::DatabaseNo changed : round.version.changed_roots(&seen_roots_))
     follow(graph::GraphView(round.version.in(changed)));
+  follow_records_and_clock(round);
   const BeforeTriggers::Outcomes outcomes = before_triggers_->take_outcomes(failing_.Value() > 0);
-  const env::Duration begun = now();
-  env::Duration wait = kStoredPollInterval;
-  size_t failing = 0;
-  for (auto& [number, database] : databases_) {
-    for (const auto& tracked : database.statements) {
-      if (const auto found = outcomes.find({number, tracked->stored->revision}); found != outcomes.end()) {
-        tracked->unrecorded_outcome = found->second;
-        tracked->next_check = {};
-      }
-      if (begun >= tracked->next_check) {
-        tracked->is_due = check(tracked, round);
-        database.may_start_run |= tracked->is_due;
-      }
-      failing += tracked->failing ? 1 : 0;
-      const bool follows_commits = tracked->stored->occasion == graph::StoredStatement::Occasion::kAfterCommit;
-      wait = std::min(wait, follows_commits || tracked->running ? env::Duration(0) : tracked->next_check - begun);
+  for (const auto& [trigger, outcome] : outcomes) {
+    const auto database = databases_.find(trigger.first);
+    if (database == databases_.end()) continue;
+    for (const auto& tracked : database->second.statements) {
+      if (tracked->stored->revision != trigger.second) continue;
+      tracked->unrecorded_outcome = outcome;
+      check_soon(*tracked, {});
     }
-    if (!std::exchange(database.may_start_run, false)) continue;
-    const graph::GraphView view(round.version.in(number));
-    for (const auto kind : {graph::StoredStatement::Kind::kTrigger, graph::StoredStatement::Kind::kJob})
-      start_runs(database, kind, view, round);
-    wait = env::Duration(0);
   }
-  report_failing(failing);
-  return wait;
+  const env::Duration begun = now();
+  while (const std::optional<graph::DatabaseNo> number = agenda_.take_due(begun)) {
+    if (const auto database = databases_.find(*number); database != databases_.end())
+      visit(*number, database->second, round);
+  }
+  start_jobs(round);
+  report_failing();
+  if (!with_after_triggers_.empty() || job_places_.any_taken()) return {};
+  return std::min(kStoredPollInterval, agenda_.first_time() - begun);
 }
 
-// Returns whether a run is due.
+// Checks the statements whose time has come, and starts the triggers that are due. Jobs first wait for a place.
+void BackgroundStatements::visit(graph::DatabaseNo number, Database& database,
+                                 const replication::MaintenanceRound& round) {
+  for (const auto& tracked : database.statements) {
+    if (now() < tracked->next_check) continue;
+    tracked->is_due = check(tracked, round);
+    database.may_start_run |= tracked->is_due;
+  }
+  if (std::exchange(database.may_start_run, false)) {
+    const graph::GraphView view(round.version.in(number));
+    while (start_next_run(database, graph::StoredStatement::Kind::kTrigger, view, round)) {
+    }
+    if (!std::exchange(database.awaits_place, true)) awaiting_place_.push_back(number);
+  }
+  failing_statements_.erase(number);
+  for (const auto& tracked : database.statements) {
+    if (tracked->failing) ++failing_statements_[number];
+    agenda_.add(number, tracked->next_check);
+  }
+}
+
+// Returns whether a run is due. Sets the time of the next check, which always lies in the future.
 bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round) {
   const graph::StoredStatement& stored = *tracked->stored;
   const graph::GraphView view(round.version.in(tracked->database));
@@ -168,6 +216,7 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
   tracked->was_closed = progress.in_batches && (tracked->was_closed || is_closed);
   if (is_closed || is_paused || database->copying) {
     if (tracked->running != nullptr) tracked->running->cancel();
+    tracked->next_check = kNoStoredCheck;
     return false;
   }
   if (tracked->running != nullptr || now() < tracked->retry_at) return false;
@@ -178,13 +227,17 @@ bool BackgroundStatements::check(const std::shared_ptr<Tracked>& tracked, const 
     tracked->unrecorded_outcome.reset();
     return false;
   }
-  if (!is_scheduled) return false;
-  if (stored.kind == graph::StoredStatement::Kind::kTrigger)
-    return progress.cursor != graph::current_cursor(view).text() || progress.kept.commits != 0 ||
-           !progress.error.empty() || tracked->failed_attempts != 0;
-  const uint64_t left_ms = graph::time_until_due_ms(stored, progress, round.now_ms());
-  if (left_ms > 0) tracked->next_check = now() + std::chrono::milliseconds(std::min<uint64_t>(left_ms, 1000));
-  return left_ms == 0;
+  if (is_scheduled && stored.kind == graph::StoredStatement::Kind::kJob) {
+    constexpr uint64_t kLongestWaitMs = 86'400'000;  // a schedule's next time may lie beyond the range of a Duration
+    const uint64_t left_ms = graph::time_until_due_ms(stored, progress, round.now_ms());
+    if (left_ms > 0) tracked->next_check = now() + std::chrono::milliseconds(std::min(left_ms, kLongestWaitMs));
+    return left_ms == 0;
+  }
+  const bool is_due =
+      is_scheduled && (progress.cursor != graph::current_cursor(view).text() || progress.kept.commits != 0 ||
+                       !progress.error.empty() || tracked->failed_attempts != 0);
+  if (!is_due && !tracked->failing) tracked->next_check = kNoStoredCheck;
+  return is_due;
 }
 
 // The statements that were due at their last check, and that wait behind no job of their name.
@@ -207,8 +260,9 @@ auto BackgroundStatements::runnable(const Database& database, graph::StoredState
 }
 
 // Jobs and triggers have separate places, so that a long job stops no trigger. A run that gets no place stays due.
-void BackgroundStatements::start_runs(const Database& database, graph::StoredStatement::Kind kind,
-                                      const graph::GraphView& view, const replication::MaintenanceRound& round) {
+// Returns whether a run has started.
+bool BackgroundStatements::start_next_run(const Database& database, graph::StoredStatement::Kind kind,
+                                          const graph::GraphView& view, const replication::MaintenanceRound& round) {
   const bool is_job = kind == graph::StoredStatement::Kind::kJob;
   const graph::TenantLimits limits = graph::database_of(view).value_or(graph::DatabaseRecord()).options.limits;
   const uint64_t places =
@@ -221,15 +275,43 @@ void BackgroundStatements::start_runs(const Database& database, graph::StoredSta
     const std::shared_ptr<Tracked>& tracked = **oldest;
     due.erase(oldest);
     tracked->is_due = false;
-    if (!check(tracked, round)) continue;
+    const bool is_still_due = check(tracked, round);
+    agenda_.add(tracked->database, tracked->next_check);
+    if (!is_still_due) continue;
     auto ticket = sessions_->services().replica.issue_ticket(
         {.kind = is_job ? replication::WorkKind::kBound : replication::WorkKind::kRepeatable,
          .database = tracked->database});
-    if (!ticket) return;  // a planned handover has begun, and the next leader will start this run
+    if (!ticket) return false;  // a planned handover has begun, and the next leader will start this run
     tracked->ticket = std::move(*ticket);
-    ++running;
+    tracked->has_place = is_job;
+    if (is_job) job_places_.take(now());
     start_run(tracked, view);
+    return true;
   }
+  return false;
+}
+
+void BackgroundStatements::start_jobs(const replication::MaintenanceRound& round) {
+  const size_t places = std::max(kMaxRunningJobs, sessions_->services().processors.size() / 2);
+  while (!awaiting_place_.empty() && job_places_.has_place(places, now())) {
+    const graph::DatabaseNo number = awaiting_place_.front();
+    awaiting_place_.pop_front();
+    const auto found = databases_.find(number);
+    if (found == databases_.end()) continue;
+    Database& database = found->second;
+    database.awaits_place =
+        start_next_run(database, graph::StoredStatement::Kind::kJob, graph::GraphView(round.version.in(number)), round);
+    if (database.awaits_place) awaiting_place_.push_back(number);
+  }
+  if (awaiting_place_.empty()) job_places_.close_unused();
+}
+
+// A short job would otherwise leave its place empty for most of the time until the next poll.
+void BackgroundStatements::start_jobs_between_polls() {
+  const replication::Replica& replica = sessions_->services().replica;
+  const replication::ReadVersion applied = replica.applied();
+  const std::optional<env::Duration> time = replica.cluster_time();
+  if (applied.version && applied.leading && time) start_jobs({.version = applied.version, .now = *time});
 }
 
 void BackgroundStatements::start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view) {
@@ -255,7 +337,7 @@ std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const st
     role.post([this, tracked, is_run, outcome, commits] {
       tracked->running = nullptr;
       tracked->ticket = {};
-      tracked->next_check = {};
+      check_soon(*tracked, {});
       if (const auto database = databases_.find(tracked->database); database != databases_.end())
         database->second.may_start_run = true;
       // The database may take writes again before the next check.
@@ -265,6 +347,9 @@ std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const st
       // A guard or a constraint refuses the whole transaction. Shorter runs find the commit that is the cause.
       if (!outcome.ok() && commits > 1 && !postpones_run(outcome.error())) tracked->max_commits = commits / 2;
       else end_run(tracked, outcome);
+      if (!std::exchange(tracked->has_place, false)) return;
+      job_places_.release();
+      start_jobs_between_polls();
     });
   };
 }

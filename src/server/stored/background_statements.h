@@ -1,17 +1,22 @@
 #pragma once
 
+#include <deque>
 #include <map>
+#include <set>
 
 #include <prometheus/gauge.h>
 #include <prometheus/registry.h>
 
+#include "replication/maintenance/agenda.h"
 #include "server/stored/background_task.h"
 #include "server/stored/before_triggers.h"
+#include "server/stored/job_places.h"
 
 namespace graft::server {
 
 // The maintenance job that starts the runs of jobs and `after` triggers, and reports failing statements of all kinds.
 // Everything that has to survive a failover is in the databases, so a new leader begins with no state here.
+// A statement is checked only when its time has come, or when its database or the system records have changed.
 class BackgroundStatements final : public replication::MaintenanceJob,
                                    public std::enable_shared_from_this<BackgroundStatements> {
  public:
@@ -32,6 +37,7 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     graph::StoredStatementPtr stored;
     std::shared_ptr<Canceller> running;  // null unless a write is under way
     replication::WorkTicket ticket;      // held during a run
+    bool has_place = false;              // in job_places_
     env::Duration next_check{0}, retry_at{0}, last_start{0};
     size_t max_commits = kMaxCommitsOfRun;  // of an `after` trigger's next run
     uint32_t failed_attempts = 0;
@@ -44,17 +50,23 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     Sum128 catalog;
     std::vector<std::shared_ptr<Tracked>> statements;  // in the catalog's order
     bool may_start_run = false;                        // a run has become due, or has ended
+    bool awaits_place = false;                         // it is in awaiting_place_
   };
 
   void release_roots();
-  void report_failing(size_t count);
+  void report_failing();
   void follow(const graph::GraphView& view);
   void follow_catalog(const graph::GraphView& view, bool exists, Database* database) const;
+  void follow_records_and_clock(const replication::MaintenanceRound& round);
+  void check_soon(Tracked& tracked, env::Duration time);
+  void visit(graph::DatabaseNo number, Database& database, const replication::MaintenanceRound& round);
   bool check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
   static std::vector<const std::shared_ptr<Tracked>*> runnable(const Database& database,
                                                                graph::StoredStatement::Kind kind);
-  void start_runs(const Database& database, graph::StoredStatement::Kind kind, const graph::GraphView& view,
-                  const replication::MaintenanceRound& round);
+  bool start_next_run(const Database& database, graph::StoredStatement::Kind kind, const graph::GraphView& view,
+                      const replication::MaintenanceRound& round);
+  void start_jobs(const replication::MaintenanceRound& round);
+  void start_jobs_between_polls();
   void start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view);
   BackgroundTask begin_task(Tracked& tracked) const;
   // Returns the callback of a task. `commits` is the number that the run of an `after` trigger covered.
@@ -69,6 +81,15 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   prometheus::Gauge& failing_;
   storage::RootMap seen_roots_;
   std::map<graph::DatabaseNo, Database> databases_;  // those that have triggers or jobs
+  std::set<graph::DatabaseNo> with_after_triggers_;
+  std::map<graph::DatabaseNo, size_t> failing_statements_;  // without the databases that have none
+  replication::Agenda agenda_;                              // has the earliest Tracked::next_check of each database
+  JobPlaces job_places_;
+  std::deque<graph::DatabaseNo> awaiting_place_;  // these may have due jobs, and take turns
+  // As of the last check of all statements.
+  Sum128 records_;
+  env::Duration clock_offset_{0};  // from the monotonic time to the cluster's
+  env::Duration checked_all_at_{0};
 };
 
 }  // namespace graft::server

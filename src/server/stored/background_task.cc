@@ -1,5 +1,6 @@
 #include "server/stored/background_task.h"
 
+#include "cypher/procedures/schedule.h"
 #include "env/crash/crash_record.h"
 #include "env/crash/crashed_statements.h"
 #include "server/statement/quarantine_error.h"
@@ -75,14 +76,21 @@ std::shared_ptr<RunningTransaction> BackgroundTask::enter_registry(const Stateme
   return entry;
 }
 
-// Missed runs are not made up: the interval counts from the end of this run.
+// This run stands for all that were missed: the next one counts from its end.
 Status BackgroundTask::end_job_run(const Result<graph::Value>& result, graph::StoredProgress* progress) const {
   using enum graph::StoredStatement::Occasion;
   GRAFT_TRY_ASSIGN(const uint64_t now_ms, cluster_time_ms());
   const bool counts_on =
       stored->occasion == kUntilZero && result.ok() && result->is_number() && result->as_number() > 0;
-  progress->done = !counts_on && stored->occasion != kRepeatedly;
-  progress->due_ms = now_ms + (progress->done ? 0 : 1000 * stored->interval_seconds);
+  progress->done = !counts_on && !stored->is_endless_job();
+  if (stored->occasion == kOnSchedule) {
+    // The clocks may have been set back during the run.
+    GRAFT_TRY_ASSIGN(progress->due_ms,
+                     cypher::next_scheduled_ms(stored->job().schedule, std::max(now_ms, progress->due_ms)));
+  } else {
+    progress->due_ms = now_ms + (progress->done ? 0 : 1000 * stored->interval_seconds);
+  }
+  progress->last_run = {.ended_ms = now_ms, .failed = !result.ok()};
   progress->error = result.ok() ? "" : result.error().message;
   progress->in_batches = false;
   return {};

@@ -1,10 +1,13 @@
 // CREATE DATABASE ... AS COPY OF. The statement itself copies the current state or a snapshot, by sharing pages. For a
 // past moment, the statement creates an unfinished database (graph/write/databases/database_changes.h). Many short
 // commits then fill that database from a pinned version of the source, and a last commit opens it.
+//
+// FROM TEMPLATE shares pages too, but leaves the database unfinished until further commits have made it ready to run.
 
 #include <fmt/format.h>
 
 #include "cypher/access/copy_warnings.h"
+#include "cypher/procedures/schedule.h"
 #include "graph/history/history_table.h"
 #include "graph/write/databases/database_changes.h"
 #include "graph/write/databases/graph_copy.h"
@@ -29,6 +32,10 @@ Status check_may_copy(const graph::AccessRights* rights) {
                fmt::format("Copying the database '{}' needs the right to read all of it.", rights->database())};
 }
 
+graph::CopyPosition template_position(bool has_idempotency_keys) {
+  return {has_idempotency_keys ? graph::CopyPosition::Phase::kReceipts : graph::CopyPosition::Phase::kDone};
+}
+
 }  // namespace
 
 class CopyStep final : public replication::ClientWrite {
@@ -46,6 +53,8 @@ class CopyStep final : public replication::ClientWrite {
     GRAFT_TRY(check_may_copy(rights.get()));
     if (is_last()) {
       GRAFT_TRY(open(transaction, rights.get()));
+    } else if (copy_->template_state != nullptr) {
+      to_ = template_position(graph::drop_idempotency_keys(transaction));
     } else {
       GRAFT_TRY_ASSIGN(to_, graph::copy_step(*copy_->source, from_, transaction, copy_->receipts));
     }
@@ -59,10 +68,11 @@ class CopyStep final : public replication::ClientWrite {
   Status open(graph::GraphTransaction& transaction, const graph::AccessRights* rights) const {
     const std::optional<graph::DatabaseRecord> unfinished = graph::database_by_number(transaction.view(), database());
     if (!unfinished) return graph::dropped_database();
-    const graph::GraphView& source = *copy_->source;
-    graph::KeptChanges(transaction)
-        .put_origin(database(), graph::holds_no_values(source) ? graph::fresh_origin(transaction.view())
-                                                               : graph::origin_of(source, source.database()));
+    if (const graph::GraphView* source = copy_->source.get()) {
+      graph::KeptChanges(transaction)
+          .put_origin(database(), graph::holds_no_values(*source) ? graph::fresh_origin(transaction.view())
+                                                                  : graph::origin_of(*source, source->database()));
+    }
     graph::DatabaseRecord opened = *unfinished;
     const bool replaces = opened.name.ends_with(graph::kCopyingSuffix);
     if (replaces) opened.name.resize(opened.name.size() - graph::kCopyingSuffix.size());
@@ -80,8 +90,14 @@ class CopyStep final : public replication::ClientWrite {
     description.denials.append_range(graph::denials_for_copy(transaction.view(), description.source));
     const auto now_ms = static_cast<uint64_t>(retention_start(setting_.services->clock, setting_.services->replica) /
                                               std::chrono::milliseconds(1));
-    return graph::finish_database(transaction, *unfinished, std::move(opened), description, transaction.view(),
-                                  {setting_.user, now_ms});
+    GRAFT_TRY(graph::finish_database(transaction, *unfinished, opened, description, transaction.view(),
+                                     {setting_.user, now_ms}));
+    if (copy_->template_state == nullptr) return {};
+    const auto first_time_ms = [&](const graph::Schedule& schedule) {
+      return cypher::next_scheduled_ms(schedule, now_ms);
+    };
+    return graph::start_stored_statements(
+        transaction, {*copy_->template_state, description.source, opened.name, rights, first_time_ms});
   }
 
   const std::shared_ptr<const RunningCopy> copy_;
@@ -101,6 +117,8 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
   GRAFT_TRY(graph::check_complete(source.record));
   GRAFT_TRY(graph::check_has_graph(source.record));
   auto copy = std::make_shared<RunningCopy>();
+  copy->first_possible_target = graph::database_counts(graph::GraphView(version)).last_number + 1;
+  setting.services->copies->add(copy);
   if (source.is_snapshot()) {
     GRAFT_TRY_ASSIGN(copy->root, snapshot_root(graph::GraphView(version), source));
     return copy;
@@ -114,8 +132,6 @@ static Result<std::shared_ptr<RunningCopy>> begin_copy(StatementSetting setting,
   if (const std::shared_ptr<RunningTransaction> entry = statement.entry.lock()) {
     for (cypher::Notification& warning : cypher::copy_warnings(present, moment)) entry->warn(std::move(warning));
   }
-  copy->first_possible_target = graph::database_counts(graph::GraphView(version)).last_number + 1;
-  setting.services->copies->add(copy);
   return copy;
 }
 
@@ -175,6 +191,7 @@ class AutocommitStatement::Copy final : public SteppedWrite {
       return false;
     }
     copy_->description = command.description;
+    copy_->template_state = command.template_state;
     copy_->target = *command.target;
     counters_ = created->counters;
     run_step();
@@ -182,8 +199,11 @@ class AutocommitStatement::Copy final : public SteppedWrite {
   }
 
   Result<Step> next_step() override {
-    step_ = std::make_shared<CopyStep>(copy_, step_ == nullptr ? graph::CopyPosition() : step_->reached(),
-                                       owner_->setting_, author_of(owner_->setting_, owner_->statement_.entry));
+    const graph::CopyPosition first = copy_->template_state == nullptr
+                                          ? graph::CopyPosition()
+                                          : template_position(copy_->template_state->has_idempotency_keys);
+    step_ = std::make_shared<CopyStep>(copy_, step_ == nullptr ? first : step_->reached(), owner_->setting_,
+                                       author_of(owner_->setting_, owner_->statement_.entry));
     return Step{.write = step_, .is_visible = step_->is_last()};
   }
 

@@ -104,6 +104,7 @@ Status ClientTransaction::Step::follow_use(const std::string& used, cypher::Effe
                                "Only a transaction that does not write can read the present of another database.",
                                tx.database().full_name(), wanted.database->full_name())};
     }
+    GRAFT_TRY(check_fresh_enough(*wanted.database, tx.freshness_));
     GRAFT_TRY(read_other_database(fmt::format("'{}'", wanted.database->name())));
     is_elsewhere_ = true;
   }

@@ -15,8 +15,7 @@ namespace {
 using graph::StoredStatement;
 
 bool is_finished_job(const StoredStatement& statement) {
-  return statement.kind == StoredStatement::Kind::kJob &&
-         statement.occasion != StoredStatement::Occasion::kRepeatedly && !statement.job().is_waiting;
+  return statement.kind == StoredStatement::Kind::kJob && !statement.is_endless_job() && !statement.job().is_waiting;
 }
 
 }  // namespace

@@ -28,6 +28,16 @@ EXCUSED = {
     "migrate/from-neo4j.md#a-real-database-called-neo4j": "it is for the time before the application starts",
     "reference/commands.md#create-a-database": "it only creates databases",
     "develop/retrieval.md#store-chunks": "it fills an empty database, and tests/cli/test_guide.py runs it",
+    **{
+        f"develop/tenants.md#{anchor}": "tests/cluster/databases/test_tenants.py follows the page"
+        for anchor in (
+            "make-a-template",
+            "migrate-all-tenants",
+            "run-a-nightly-job",
+            "restore-one-tenant",
+            "erase-one-tenant",
+        )
+    },
     "develop/databases.md#databases": "it writes to a database that it has just created",
 }
 DELETES_ALL = "cypher/recipes.md#delete-all-data"  # also the other client's data, as its title says

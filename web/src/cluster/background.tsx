@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { connections } from '../app/session';
 import { system, type Parameters } from '../bolt/connections';
 import { readFailure } from '../bolt/errors';
+import { toText } from '../bolt/values';
 import { presentOf } from '../database/name';
 import { database } from '../database/state';
 import { usePolling } from '../ui/polling';
@@ -23,6 +24,20 @@ interface Source {
 const interval = 5000; // ms
 const most = 50; // of each kind; the failing ones come first
 
+// The time by the clocks of the job's zone, without fractions of a second.
+const timeOfRun = (time: unknown) => toText(time).replace(/\.\d+/, '').replace(/\[.*/, '').replace('T', ' ');
+
+const stateOfJob = (row: Parameters) =>
+  [
+    row.state,
+    row.rate && `every ${duration(1000 * Number(row.rate))}`,
+    row.schedule && `at “${row.schedule}” in ${row.timezone}`,
+    row.lastRun && `last run ${row.lastOutcome} at ${timeOfRun(row.lastRun)}`,
+    row.nextRun && `next run at ${timeOfRun(row.nextRun)}`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+
 const inDatabase: Source[] = [
   {
     kind: 'Index build',
@@ -36,8 +51,8 @@ const inDatabase: Source[] = [
   },
   {
     kind: 'Job',
-    question: 'CALL apoc.periodic.list() YIELD name, state, error, rate',
-    stateOf: (row) => `${row.state}${row.rate ? `, every ${duration(1000 * Number(row.rate))}` : ''}`,
+    question: 'CALL apoc.periodic.list()',
+    stateOf: stateOfJob,
   },
 ];
 const backups: Source = {

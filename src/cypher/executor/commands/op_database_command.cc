@@ -39,11 +39,12 @@ class DatabaseCommandOperator final : public Operator {
   }
 
   graph::DatabaseOptions new_options(graph::DatabaseOptions options = {}) {
-    for (const auto& [key, value] : command_.changed_options) set_database_option(key, value_of(value), &options);
+    for (const auto& [key, value] : command_.changed_options)
+      set_database_option(context(), key, value_of(value), &options);
     if (command_.options == nullptr) return options;
     const graph::Value map = value_of(command_.options);
     if (map.type() != graph::ValueType::kMap) throw_type("Map", map);
-    for (const auto& [key, value] : map.as_map()) set_database_option(key, value, &options);
+    for (const auto& [key, value] : map.as_map()) set_database_option(context(), key, value, &options);
     return options;
   }
 
@@ -65,7 +66,7 @@ class DatabaseCommandOperator final : public Operator {
         if (command_.source)
           return editor.create_copy(
               checked_database_name(name), [this](graph::DatabaseOptions* kept) { *kept = new_options(*kept); },
-              if_there);
+              if_there, command_.from_template);
         return editor.create(checked_database_name(name), new_options(), if_there);
       case DatabaseVerb::kDrop:
         if (command_.composite) return editor.drop_composite(name, command_.tolerant, command_.cascade);

@@ -61,6 +61,7 @@ void erase_unfinished_name(GraphMutations& transaction, const DatabaseRecord& un
 
 void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
   transaction.set_system_record(database_key(database.name), encode_database(database));
+  if (database.options.linearizable_reads) transaction.set_system_record(kLinearizableReadsKey, "1");
 }
 
 Status open_database(GraphMutations& transaction, DatabaseRecord database, const DatabaseDescription& description) {
