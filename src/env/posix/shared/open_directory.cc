@@ -55,9 +55,7 @@ Result<pid_t> spawn_holder(const std::string& directory, Descriptor output, Desc
 
 Result<std::string> open_directory(const std::string& directory, bool needs_data) {
   std::error_code unreadable;  // the holder gives the reason
-  if (needs_data &&
-      (!std::filesystem::exists(directory, unreadable) || std::filesystem::is_empty(directory, unreadable)) &&
-      !unreadable)
+  if (needs_data && !std::filesystem::exists(directory + "/store", unreadable) && !unreadable)
     return Error{ErrorCode::kInvalidArgument, fmt::format("cannot open {}: it has no data. Check the path", directory)};
   GRAFT_TRY_ASSIGN(HolderPipe output, make_holder_pipe());
   GRAFT_TRY_ASSIGN(HolderPipe errors, make_holder_pipe());
