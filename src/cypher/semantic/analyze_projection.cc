@@ -122,21 +122,26 @@ bool calls_aggregation(const Expr* e, const ProcedureRegistry& registry) {
 }
 
 // In the ORDER BY of an aggregating projection, projected aggregations have become columns.
-Type Analyzer::order_item(Expr* e, const Scope& visible, bool aggregating) {
+Type Analyzer::order_item(Expr* e, const Scope& visible, const Scope& before, bool aggregating) {
   Context context;
   context.place = "ORDER BY, if there was no aggregation in the projection";
   if (!aggregating) return expression(e, visible, context);
   const FunctionInfo* f = e->kind == ExprKind::kFunction ? procedures_.find_function(e->name) : nullptr;
   if (e->kind == ExprKind::kCountStar || (f && f->aggregating)) {
-    // An aggregation that is not projected can only use what the projection leaves visible
+    // An aggregation that is not projected reads the incoming rows, so it can only use the columns that they have too.
+    Scope passed_on = visible;
+    std::erase_if(passed_on, [&](const auto& column) {
+      const auto incoming = before.find(column.first);
+      return incoming == before.end() || incoming->second.slot != column.second.slot;
+    });
     context.aggregation_allowed = true;
-    return expression(e, visible, context);
+    return expression(e, passed_on, context);
   }
   const bool has_inner = std::any_of(e->children.begin(), e->children.end(),
                                      [&](const Expr* child) { return calls_aggregation(child, procedures_); });
   if (!has_inner) return expression(e, visible, context);
   for (Expr* child : e->children) {
-    if (child) order_item(child, visible, aggregating);
+    if (child) order_item(child, visible, before, aggregating);
   }
   e->function = f;
   return {};
@@ -148,7 +153,7 @@ void Analyzer::order_by(ProjectionClause* c, const Scope& before, const Scope& p
   if (!c->distinct && !aggregating) visible.insert(before.begin(), before.end());
   for (SortItem& item : c->order) {
     item.expression = refer_to_columns(item.expression, *c, calls_aggregation(item.expression, procedures_), arena_);
-    order_item(item.expression, visible, aggregating);
+    order_item(item.expression, visible, before, aggregating);
   }
   if (c->where) {
     c->where = refer_to_columns(c->where, *c, false, arena_);

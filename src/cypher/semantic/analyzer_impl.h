@@ -130,7 +130,7 @@ class Analyzer {
   void check_grouping(const ProjectionClause& c, const Scope& fixed);
   void check_grouped(const Expr* e, const std::vector<const Expr*>& keys, std::set<Slot>* locals);
   void order_by(ProjectionClause* c, const Scope& before, const Scope& projected, bool aggregating);
-  Type order_item(Expr* e, const Scope& visible, bool aggregating);
+  Type order_item(Expr* e, const Scope& visible, const Scope& before, bool aggregating);
   void page_count(Expr* e, const char* clause, int64_t least = 0);
 
   // ---- Patterns (analyze_pattern.cc)
