@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "cypher/planner/informed_plan.h"
 #include "env/fiber.h"
 #include "graph/access/owner.h"
 #include "graph/read/read_set.h"
@@ -48,6 +49,13 @@ Executor::Executor(Executor* statement)
 void Executor::limit_work(uint64_t limit, std::function<uint64_t()> review) {
   work_limit_ = limit;
   review_ = std::move(review);
+}
+
+void Executor::count_lost_work(uint64_t work) {
+  // A review raises the limit to kWorkTolerance times the work, so the same run is not reviewed again.
+  constexpr auto kExtraWeight = static_cast<uint64_t>(kWorkTolerance) - 1;
+  if (work_limit_ != UINT64_MAX) work_limit_ -= std::min(work_limit_, kExtraWeight * std::min(work, work_));
+  check_work();
 }
 
 void Executor::end_turn() {

@@ -86,6 +86,10 @@ class Executor final : public SubqueryFactory {
     check_turn();
   }
 
+  // The expected winner of a contest has lost after this much work. The contest has kept the run cheap, so this work
+  // counts several times towards the limit, or the wrong estimate would never be corrected.
+  void count_lost_work(uint64_t work);
+
   // The clock by which methods take turns (scheduler.h): the hits, and other work in the same unit.
   uint64_t effort() const { return work_ + other_effort_; }
   void add_effort(uint64_t effort) { other_effort_ += effort; }

@@ -21,6 +21,7 @@ Scheduler::~Scheduler() {
 void Scheduler::start(const Turns& turns) {
   turns_ = turns;
   last_error_ = nullptr;
+  is_estimate_refuted_ = false;
   for (Contestant& contestant : contestants_) {
     // A method that is in the middle of a step has lost. The caller has relied on the other one, if on any.
     if (contestant.fiber != nullptr || contestant.error != nullptr) abandon(&contestant);
@@ -36,14 +37,18 @@ size_t Scheduler::run() {
     const bool is_first_ahead = work_beyond_head_start(first) > work_beyond_head_start(second);
     const size_t method =
         contestants_[first].is_out || (is_first_ahead && !contestants_[second].is_out) ? second : first;
+    bool has_completed = false;
     try {
-      if (take_turn(method)) return method;
+      has_completed = take_turn(method);
     } catch (const QueryError& error) {
       if (contestants_[1 - method].is_out || !(is_data_error(error.code) || error.code == ErrorCode::kQueryMemory))
         throw;
       contestants_[method].is_out = true;
       last_error_ = std::current_exception();
     }
+    if (has_completed && method == second && !std::exchange(is_estimate_refuted_, true))
+      executor_.count_lost_work(contestants_[first].work);
+    if (has_completed) return method;
     if (contestants_[method].is_out) withdraw(method);
     executor_.check_turn();  // this contest may be part of a method in another one
   }

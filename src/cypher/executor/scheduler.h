@@ -68,7 +68,8 @@ class Scheduler {
 
   Executor& executor_;
   Turns turns_;
-  std::exception_ptr last_error_;  // of a method that run() has withdrawn
+  bool is_estimate_refuted_ = false;  // the other method has completed a step before the expected winner
+  std::exception_ptr last_error_;     // of a method that run() has withdrawn
   std::array<Contestant, 2> contestants_;
 };
 

@@ -371,6 +371,10 @@ std::string Describer::details(const PlanNode& node) const {
       return n.limit != nullptr ? text + " LIMIT " + limit_text(*n.limit, n.skip) : text;
     }
     case PlanOp::kTopBound: return text_of(*node.as<PlanTopBound>().key);
+    case PlanOp::kFallback: {
+      const std::optional<Turns>& turns = node.as<PlanFallback>().turns;
+      return !turns ? "" : turns->first == 0 ? "in turns, left first" : "in turns, right first";
+    }
     case PlanOp::kMemoize: {
       const auto& n = node.as<PlanMemoize>();
       std::string text = n.right == nullptr ? "once" : "on " + name(n.join_node) + ", once";

@@ -8,7 +8,6 @@ namespace graft::cypher {
 namespace {
 
 constexpr double kShareTolerance = 4;  // as for counts: see changed_much()
-constexpr double kWorkTolerance = 8;   // a hit and a unit of cost differ by a small factor even if all estimates hold
 constexpr double kRarestShare = 1e-9;
 constexpr size_t kMaxVariedVariables = 4;  // each costs two more plannings
 

@@ -22,6 +22,8 @@ PlannedStatement plan_with_samples(const std::function<PlannedStatement()>& plan
 // Whether the plan is good for the sampler's call. all: also tries the filters that only a change of the data affects.
 bool suits_call(const PlannedStatement& planned, FilterSampler* sampler, bool all);
 
+// A hit and a unit of cost differ by a small factor even if all estimates hold.
+inline constexpr double kWorkTolerance = 8;
 // The work, in database hits, beyond which a run shows that the plan's estimates were wrong. UINT64_MAX: the plan is
 // never corrected.
 uint64_t work_limit_of(const PlannedStatement& planned, const PlannerOptions& options);

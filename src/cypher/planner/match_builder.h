@@ -65,9 +65,14 @@ class MatchBuilder {
 
   // ---- Ordered pages (plan_ordered.cc)
   struct PageMethods;
-  // Returns false, and emits nothing, if no index or scan can provide the order.
-  bool match_in_order(QueryGraph* g, const WantedOrder& wanted, const MatchState& start, const MatchState& unordered,
-                      JoinOrder* order, MatchDone* done, PlanStream* s);
+  struct Expectation {
+    double cost = 0;
+    bool sort_wins = false;
+  };
+  // Returns nothing, and emits nothing, if no index or scan can provide the order.
+  std::optional<Expectation> match_in_order(QueryGraph* g, const WantedOrder& wanted, const MatchState& start,
+                                            const MatchState& unordered, JoinOrder* order, MatchDone* done,
+                                            PlanStream* s);
   void emit_methods(QueryGraph* g, const WantedOrder& wanted, PageMethods* methods, MatchDone* done, PlanStream* s);
   void emit_streaming(QueryGraph* g, const std::vector<MatchStep>& steps, MatchDone* done, PlanStream* s);
   Turns turns_for(double left_cost, double right_cost) const;
@@ -159,6 +164,8 @@ const LeafChoice* scan_for(Slot node, const std::vector<MatchStep>& steps);
 MatchClause* match_of_predicate(const Expr& e, PlanDraft* draft);
 // Rows that differ only in other slots look the same to the later clauses, and so need no order.
 SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following);
+// Whether the pattern is one relationship, so that no entity has more rows than it has neighbours.
+bool is_one_step(const QueryGraph& g);
 // Whether the path search finds the edge.
 inline bool is_searched(const GraphEdge& e) { return e.kind != EdgeKind::kSimple && !e.bound; }
 

@@ -135,6 +135,33 @@ TEST_F(OrderedPages, ATransactionHoldsOnlyTheReadsOfTheWinner) {
   EXPECT_FALSE(commits_beside(1, "MATCH (r:Reader {id: 1}), (p:Post {id: 900}) CREATE (r)-[:FOLLOWS]->(p)"));
 }
 
+// The index is expected to win the first pages, and the sort the later ones.
+TEST_F(OrderedPages, ALoopSeesEachRowOnceAtEveryDepth) {
+  for (const char* text :
+       {"CREATE CONSTRAINT FOR (t:Topic) REQUIRE t.id IS UNIQUE", "UNWIND range(0, 9) AS i CREATE (:Topic {id: i})",
+        "UNWIND range(0, 199) AS i MATCH (t:Topic {id: i % 10}) CREATE (:Thread {id: i, kind: i % 4})-[:IN]->(t)",
+        ("UNWIND range(0, 29) AS j MATCH (r:Reader), (h:Thread {id: (r.id * 7 + j * 37) % 200}) "
+         "CREATE (r)-[:LIKES]->(h)")})
+    ASSERT_TRUE(database_.run(text).ok()) << text;
+  const std::string text =
+      "MATCH (r:Reader)-[:LIKES]->(h:Thread)-[:IN]->(t:Topic) WHERE h.kind = 1 RETURN r.id, h.id, t.id ORDER BY t.id";
+  std::vector<std::string> all = rows_of(text), paged;
+  for (size_t skip = 0; skip < all.size(); skip += 20)
+    paged.append_range(rows_of(text + " SKIP " + std::to_string(skip) + " LIMIT 20"));
+  std::ranges::sort(all);
+  std::ranges::sort(paged);
+  EXPECT_EQ(all.size(), 750);
+  EXPECT_EQ(paged, all);
+}
+
+TEST_F(OrderedPages, AFirstPageDoesNotListAllRowsOfAHub) {
+  const std::string text =
+      "MATCH (p:Post)<-[:FOLLOWS]-(r:Reader)-[:FOLLOWS]->(q:Post) WHERE p.kind < 2 RETURN r.id, p.id ORDER BY r.id "
+      "LIMIT 10";
+  EXPECT_EQ(rows_of(text).size(), 10);
+  EXPECT_LT(hits_of(text), 100'000);
+}
+
 TEST_F(OrderedPages, ANamedFunctionDoesNotKeepThePageFromStopping) {
   ASSERT_TRUE(
       database_.run("CALL apoc.custom.declareFunction('isEven(n :: INTEGER) :: BOOLEAN', 'RETURN $n % 2 = 0')").ok());

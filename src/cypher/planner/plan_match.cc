@@ -236,11 +236,12 @@ void MatchBuilder::match_steps(QueryGraph* g, const std::vector<Hint>* hints, co
   const bool may_start_in_order = !wanted.keys.empty() && !has_hints && has_at_most_one_row(s->top);
   const bool sorts = !wanted.keys.empty() && !chosen.steps.empty() &&
                      order.share_read(*g, chosen.steps[0].leaf, wanted, chosen.rows) <= 0;
-  estimates_.add_expected_work(chosen.cost * chosen.runs);
   note_missed_joins(hints, chosen.hints, &notifications_);
-  const bool is_in_order = may_start_in_order && match_in_order(g, wanted, start, chosen, &order, done, s);
-  estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts && !is_in_order));
-  if (is_in_order) return;
+  const std::optional<Expectation> in_order =
+      may_start_in_order ? match_in_order(g, wanted, start, chosen, &order, done, s) : std::nullopt;
+  estimates_.add_expected_work((in_order ? in_order->cost : chosen.cost) * chosen.runs);
+  estimates_.add_cost_at_stake(*g, cost_at_stake(*g, chosen, sorts && (!in_order || in_order->sort_wins)));
+  if (in_order) return;
 
   std::optional<MatchState> early;  // a plan that leads to the first rows sooner
   if (may_start_in_order) early = order.start_at_sort_key(*g, start, wanted, chosen);

@@ -102,14 +102,16 @@ struct MatchBuilder::PageMethods {
   SlotSet ties;
 };
 
-bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, const MatchState& start,
-                                  const MatchState& unordered, JoinOrder* order, MatchDone* done, PlanStream* s) {
+std::optional<MatchBuilder::Expectation> MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted,
+                                                                      const MatchState& start,
+                                                                      const MatchState& unordered, JoinOrder* order,
+                                                                      MatchDone* done, PlanStream* s) {
   // Two searches may select different paths. And pages within the subqueries of pages would multiply the plans.
   const bool may_have_methods = g->last_edges.empty() &&
                                 !std::ranges::contains(g->edges, EdgeKind::kSelected, &GraphEdge::kind) &&
                                 !(is_within_method_ && has_subqueries(*g));
   std::optional<OrderedStart> ordered = order->cheapest_in_order(*g, start, wanted, unordered, !may_have_methods);
-  if (!ordered) return false;
+  if (!ordered) return std::nullopt;
   const Slot entity = entity_of(ordered->leaf, *g);
   const bool is_expected_to_win = ordered->is_best || ordered->cost < unordered.cost + unordered.rows;
   PageMethods methods{.ordered = *std::move(ordered)};
@@ -125,13 +127,18 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
   const bool has_many_ties = !wanted.of_page && !methods.ties.empty() &&
                              (may_be_product || std::ranges::any_of(g->edges, is_long_path) ||
                               methods.ordered.plan.rows > kManyRows * std::max(1.0, leaf.rows));
-  const bool stays_with_index = has_many_ties && is_expected_to_win && methods.ordered.has_small_regret;
+  // The order of those rows differs between the two kinds of plan, so the choice must not depend on a loop's SKIP.
+  const OrderedStart& in_order = methods.ordered;
+  const double first_share = in_order.share - wanted.rows / std::max(1.0, unordered.rows);
+  const bool wins_first_rows =
+      in_order.is_best || in_order.cost * first_share / in_order.share < unordered.cost + unordered.rows;
+  const bool stays_with_index = has_many_ties && wins_first_rows && in_order.has_small_regret;
 
   // A write holds what it reads, and an aggregation may only count the matches instead of listing them.
   const bool tries_all = may_have_methods && !builder_.statement_writes() && !wanted.aggregated && !stays_with_index;
   if (tries_all) methods.candidates = candidates_for(entity, *g, wanted, *s);
   const bool is_filtered = !methods.candidates.empty() || has_filter(*g, leaf, s->bound);
-  if (!is_expected_to_win && !(tries_all && is_filtered)) return false;
+  if (!is_expected_to_win && !stays_with_index && !(tries_all && is_filtered)) return std::nullopt;
   const bool may_give_up = leaf.unindexed != Unindexed::kNone || leaf.may_fail;
   if (!methods.ordered.is_best || leaf.may_fail) methods.sorted = unordered;
   else if (tries_all && is_filtered) methods.sorted = order->start_at_other_key(*g, start, leaf);
@@ -142,10 +149,10 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
 
   const bool has_rival = (methods.sorted || !methods.candidates.empty()) && (methods.take_turns || may_give_up);
   if (!may_have_methods || !has_rival) {
-    if (methods.ordered.is_best) return false;  // the order is imposed on that plan later
+    if (methods.ordered.is_best) return std::nullopt;  // the order is imposed on that plan later
     filters(g, &done->predicates, s, false);
     emit_streaming(g, methods.ordered.plan.steps, done, s);
-    return true;
+    return Expectation{unordered.cost};
   }
   if (!methods.candidates.empty()) {
     MatchState found = start;
@@ -156,7 +163,8 @@ bool MatchBuilder::match_in_order(QueryGraph* g, const WantedOrder& wanted, cons
   const bool was_within_method = std::exchange(is_within_method_, true);
   emit_methods(g, wanted, &methods, done, s);
   is_within_method_ = was_within_method;
-  return true;
+  if (!methods.take_turns) return Expectation{unordered.cost};
+  return Expectation{std::min(unordered.cost, in_order.cost), !is_expected_to_win};
 }
 
 // Nothing is read ahead, and no join changes the order.
@@ -242,7 +250,8 @@ void MatchBuilder::emit_methods(QueryGraph* g, const WantedOrder& wanted, PageMe
     fallback->turns->head_start =
         std::max(fallback->turns->head_start, static_cast<uint64_t>(std::min(1e18, right_cost)));
   emit_fallback(fallback, left, right, s);
-  if (methods->take_turns && !wanted.of_page && !wanted.aggregated) put_in_order(order, methods->ties, s, false);
+  if (methods->take_turns && !wanted.of_page && !wanted.aggregated)
+    put_in_order(order, methods->ties, s, !is_one_step(*g));
 }
 
 Turns MatchBuilder::turns_for(double left_cost, double right_cost) const {
@@ -280,6 +289,10 @@ void MatchBuilder::put_in_order(std::vector<OrderKey> keys, const SlotSet& ties,
   sort->ordered_keys = provided;
   sort->within_entity = provided >= up_to_entity;
   sort->waits_briefly = may_be_countless && sort->within_entity && !builder_.skip_follows();
+}
+
+bool is_one_step(const QueryGraph& g) {
+  return g.edges.size() == 1 && g.edges[0].kind == EdgeKind::kSimple && g.nodes.size() <= 2;
 }
 
 SlotSet slots_that_show(const QueryGraph& g, std::span<Clause* const> following) {

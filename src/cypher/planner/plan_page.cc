@@ -326,16 +326,14 @@ void MatchBuilder::match_page(QueryGraph* g, const std::vector<Hint>* hints, con
                            .ties = ties};
   const std::vector<OrderKey> order = order_with_id(key.order);
   ties.erase(order[0].slot);
-  const bool is_one_step =
-      sorted.edges.size() == 1 && sorted.edges[0].kind == EdgeKind::kSimple && sorted.nodes.size() <= 2;
   if (shares_page(s->top, key, s->bound)) {
     match_steps(&sorted, hints, wanted, done, s);
-    put_in_order(order, ties, s, !is_one_step);
+    put_in_order(order, ties, s, !is_one_step(sorted));
   } else {
     std::erase_if(ties, [&](Slot slot) { return s->bound.contains(slot); });
     PlanStream inner{.bound = s->bound, .runs = s->runs * std::max(1.0, s->rows), .outer = s->top ? s->top : s->outer};
     match_steps(&sorted, hints, wanted, done, &inner);
-    put_in_order(order, ties, &inner, !is_one_step);
+    put_in_order(order, ties, &inner, !is_one_step(sorted));
     apply(inner, inner.bound, s);
   }
   ordered_pages_.try_emplace(s->top, key);

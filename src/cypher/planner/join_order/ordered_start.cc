@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "cypher/plan/repeatable.h"
 #include "cypher/planner/join_order/join_order.h"
 
 namespace graft::cypher {
@@ -118,14 +119,22 @@ MatchState JoinOrder::continue_in_order(const QueryGraph& g, MatchState state) {
 std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, const MatchState& start,
                                                          const WantedOrder& wanted, const MatchState& unordered,
                                                          bool must_be_safe) {
-  MatchState keyed = ready_for(g, start);
+  const MatchState unkeyed = ready_for(g, start);
+  MatchState keyed = unkeyed;
   bind_keys(g, g.nodes, true, &keyed);  // one row keeps the order of what follows
   if (keyed.bound.contains(wanted.keys[0].slot)) return std::nullopt;
   // A relationship is sought with both of its ends.
-  if (std::ranges::contains(g.edges, wanted.keys[0].slot, &GraphEdge::slot)) keyed = ready_for(g, start);
+  if (std::ranges::contains(g.edges, wanted.keys[0].slot, &GraphEdge::slot)) keyed = unkeyed;
   keyed.rows = std::max(keyed.rows, start.rows);
   MatchState for_order = keyed;
   for_order.for_order = true;
+  const auto is_sought_without_keys = [&](const LeafChoice& leaf) {
+    const auto is_known = [&](int p) {
+      return std::ranges::none_of(g.predicates[static_cast<size_t>(p)].needs,
+                                  [&](Slot slot) { return keyed.bound.contains(slot) && !start.bound.contains(slot); });
+    };
+    return std::ranges::all_of(leaf.solved, is_known) && std::ranges::all_of(leaf.narrowed_by, is_known);
+  };
   std::optional<OrderedStart> best;
   for (const LeafChoice& leaf : paths_.leaves(g, for_order)) {
     OrderedStart next{.leaf = leaf, .share = share_read(g, leaf, wanted, unordered.rows)};
@@ -141,6 +150,13 @@ std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, co
       next.plan = keyed;
       apply_step(g, {.leaf = leaf}, &next.plan);
       next.plan = continue_in_order(g, std::move(next.plan));
+      // A key that is bound first may be a hub, which each entity then has to be matched against.
+      const auto needs_keys = [&](const GraphPredicate& p) { return contains_subquery(p.expression); };
+      if (!keyed.steps.empty() && std::ranges::none_of(g.predicates, needs_keys) && wanted.later_filters.empty() &&
+          is_sought_without_keys(leaf)) {
+        MatchState expanded = greedy_from(g, leaf, unkeyed);
+        if (only_expands_from(leaf, expanded.steps)) next.plan = std::move(expanded);
+      }
     }
     next.has_small_regret = next.is_best || next.plan.cost <= kMaxRegret * (unordered.cost + unordered.rows);
     next.is_safe = next.is_best || (leaf.unindexed == Unindexed::kNone && !leaf.may_fail && next.has_small_regret);
