@@ -30,12 +30,16 @@ bool Deadlist::step(size_t* budget, std::vector<Retired>* unheld) {
 // extent.
 Deadlist::Held Deadlist::find_holders(const GivenUp& item, uint64_t extent) const {
   Held held;
-  for (const Families::Member& member : std::views::reverse(families_->family_of(item.root))) {
+  const auto holds = [&](const Families::Member& member) {
     const uint64_t theirs = slot_at(file_, version_.root_of(member.root), item.place);
-    if (theirs == 0) continue;
-    if (slot_identity(theirs) == slot_identity(item.slot) || any_extent_of(theirs) == item.slot) return {true, true};
+    if (theirs == 0) return false;
     held.extent = held.extent || theirs == extent;
-  }
+    return slot_identity(theirs) == slot_identity(item.slot) || any_extent_of(theirs) == item.slot;
+  };
+  // The likeliest holders are the oldest root, from which the others were copied, and then the newest copies.
+  const std::span<const Families::Member> family = families_->family_of(item.root);
+  if (!family.empty() && (holds(family.front()) || std::ranges::any_of(std::views::reverse(family), holds)))
+    return {true, true};
   return held;
 }
 

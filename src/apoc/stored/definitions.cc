@@ -83,6 +83,12 @@ std::vector<std::string> check_stored_text(const ProcedureCall& call, const std:
   return start_nested(call.query, text, {}, allowed)->columns();
 }
 
+bool does_the_same(const StoredStatement& a, const StoredStatement& b) {
+  return a.text == b.text && a.occasion == b.occasion && a.interval_seconds == b.interval_seconds &&
+         graph::JobOptions::of(a).schedule == graph::JobOptions::of(b).schedule &&
+         graph::identical(Value::map(a.parameters), Value::map(b.parameters));
+}
+
 void activate(const ProcedureCall& call, StoredStatement* statement, graph::StoredProgress progress) {
   statement->state = StoredStatement::State::kActive;
   statement->revision = call.query.random();

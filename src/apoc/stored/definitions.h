@@ -34,6 +34,8 @@ StoredStatement new_definition(const ProcedureCall& call, StoredStatement::Kind 
 std::shared_ptr<const PreparedQuery> prepare_stored_text(const ProcedureCall& call, const std::string& text);
 // Plans the text without running it, and returns its columns. Refuses a text that no procedure may run.
 std::vector<std::string> check_stored_text(const ProcedureCall& call, const std::string& text, QueryType allowed);
+// Whether two definitions run the same statement on the same occasions.
+bool does_the_same(const StoredStatement& a, const StoredStatement& b);
 // Stores a trigger or job as active, with this progress but without an error.
 void activate(const ProcedureCall& call, StoredStatement* statement, graph::StoredProgress progress);
 

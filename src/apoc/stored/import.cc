@@ -20,11 +20,6 @@ StoredStatementPtr exported_definition(std::string_view base64) {
   throw_error(ErrorCode::kArgument, "The definition is not as lgraph_export wrote it: export again.");
 }
 
-bool does_the_same(const StoredStatement& a, const StoredStatement& b) {
-  return a.text == b.text && a.occasion == b.occasion && a.interval_seconds == b.interval_seconds &&
-         a.job().schedule == b.job().schedule && graph::identical(Value::map(a.parameters), Value::map(b.parameters));
-}
-
 // Triggers and jobs keep their owners, so that they gain no rights. Only a trigger of the caller's namesake passes to
 // the caller, as that of `admin` does in another cluster. A job is paused because it has no progress.
 Rows import_definition(const ProcedureCall& call) {

@@ -136,7 +136,15 @@ graph::StoredProgress first_progress(const ProcedureCall& call, const StoredStat
   if (earlier == nullptr || earlier->job().schedule != schedule) return {.due_ms = due_ms};
   const graph::StoredProgress progress = graph::read_progress(writer_of(call), *earlier);
   if (!graph::is_scheduled(call.query.view(), *earlier, progress)) return {.due_ms = due_ms};
-  return {.due_ms = progress.due_ms, .last_run = progress.last_run};
+  return {.due_ms = progress.due_ms, .in_batches = progress.in_batches, .last_run = progress.last_run};
+}
+
+// Whether the database has this very job, whose run a new revision would interrupt.
+bool is_scheduled_already(const ProcedureCall& call, const StoredStatement& job) {
+  const StoredStatementPtr earlier = named_definition(call, kJobKind);
+  return job.occasion == StoredStatement::Occasion::kOnSchedule && earlier != nullptr && does_the_same(*earlier, job) &&
+         earlier->owner_identity == job.owner_identity && graph::identical(earlier->selector, job.selector) &&
+         graph::is_scheduled(call.query.view(), *earlier, graph::read_progress(writer_of(call), *earlier));
 }
 
 Rows add_job(const ProcedureCall& call, StoredStatement::Occasion occasion, int64_t seconds, const Value& config,
@@ -154,6 +162,8 @@ Rows add_job(const ProcedureCall& call, StoredStatement::Occasion occasion, int6
   graph::JobOptions options{.name = job.name, .commits_batches = check_job_text(call, job.text, ApocConfig(config))};
   options.is_waiting = true;
   options.schedule = schedule;
+  job.selector = options.encode();
+  if (is_scheduled_already(call, job)) return make_rows({job_row(job)});
   const graph::StoredProgress progress = first_progress(call, job, schedule);
   take_place_in_queue(call, &job, &options);
   job.selector = options.encode();

@@ -65,9 +65,17 @@ Result<PartGraphs> graphs_of_parts(std::span<const UsedDatabase> parts, const gr
   PartGraphs graphs;
   for (const UsedDatabase& part : parts) {
     GRAFT_TRY_ASSIGN(const std::string name, used_name(part, parameters));
-    if (!split_moment(name).moment.empty()) graphs.has_moment = true;
-    else if (part.is_computed) graphs.other_present = "one whose name is computed";
-    else if (!names_graph(view, name, view.database(), moment)) graphs.other_present = "'" + name + "'";
+    const graph::GraphView records = view.everything().unrecorded();
+    if (!split_moment(name).moment.empty()) {
+      graphs.needs_latest = true;
+    } else if (part.is_computed) {
+      graphs.other_present = "one whose name is computed";
+      graphs.needs_latest |= !records.system_records(graph::kLinearizableReadsPrefix).empty();
+    } else if (!names_graph(view, name, view.database(), moment)) {
+      graphs.other_present = "'" + name + "'";
+      const std::optional<graph::DatabaseRecord> database = graph::find_database(records, name);
+      graphs.needs_latest |= database && database->options.linearizable_reads;
+    }
   }
   return graphs;
 }

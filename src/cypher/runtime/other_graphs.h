@@ -13,7 +13,7 @@ namespace graft::cypher {
 
 // What the server has to know of a statement's parts before they run.
 struct PartGraphs {
-  bool has_moment = false;
+  bool needs_latest = false;                 // a part names a moment, or may read a database with linearizable reads
   std::optional<std::string> other_present;  // describes a part that may read the present of another database
 };
 

@@ -7,7 +7,7 @@
 //   database-alias/A   the name of the database for which A stands
 //   database-alias-properties/A  a map, if A has properties
 //   database-counts    DatabaseCounts
-//   database-linearizable  exists once any database has had linearizable reads
+//   database-linearizable/N  exists while database N has linearizable reads
 //
 // A composite database has a record and an empty graph. Its name is a namespace: all names that begin with that name
 // and a dot are aliases, its constituents.
@@ -129,7 +129,7 @@ Status check_writable(const DatabaseRecord& database);   // includes check_onlin
 
 inline constexpr std::string_view kDatabaseRecordPrefix = "database";  // the common prefix of all keys in this file
 inline constexpr std::string_view kDatabaseCountsKey = "database-counts";
-inline constexpr std::string_view kLinearizableReadsKey = "database-linearizable";
+inline constexpr std::string_view kLinearizableReadsPrefix = "database-linearizable/";
 inline constexpr std::string_view kDroppedRecord = "-";
 std::string database_key(std::string_view name);
 std::string database_number_key(DatabaseNo number);

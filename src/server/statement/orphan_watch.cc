@@ -90,6 +90,7 @@ void warn_of_orphans(const StatementSetting& setting, const Statement& statement
                      const graph::GraphView& written) {
   const cypher::Effects effects = query.effects();
   if (!effects.changes_records() || setting.services->orphans == nullptr) return;
+  if (statement.copy != nullptr) return;  // see warn_of_copied_orphans()
   const graph::GraphView now = written.everything().unrecorded(), before(written.version());
   OrphanWatch::Triggers all = setting.services->orphans->triggers_in(written.version());
   const std::vector<graph::StoredStatementPtr> own_before = all[now.database()];
@@ -120,8 +121,11 @@ void warn_of_copied_orphans(const StatementSetting& setting, const Statement& st
   const storage::VersionRef version = setting.services->replica.applied().version;
   if (!version || setting.services->orphans == nullptr) return;
   const graph::GraphView now(version);
-  for (const auto& [number, triggers] : setting.services->orphans->triggers_in(version)) {
-    const auto name = number > last_old ? name_of_complete_database(now, number) : std::nullopt;
+  OrphanWatch::Triggers copied;
+  for (auto root = version.root_after(last_old); root; root = version.root_after(*root))
+    read_triggers_of(graph::GraphView(version.in(*root)), &copied);
+  for (const auto& [number, triggers] : copied) {
+    const auto name = name_of_complete_database(now, number);
     if (!name) continue;
     for (const graph::StoredStatementPtr& trigger : triggers) {
       if (const Status fit = check_not_orphaned(now, *name, *trigger); !fit.ok())

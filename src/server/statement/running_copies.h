@@ -48,11 +48,12 @@ class RunningCopies : public std::enable_shared_from_this<RunningCopies> {
  private:
   class Cleanup;
   bool fills(graph::DatabaseNo database);
+  std::vector<graph::DatabaseRecord> unfinished_copies(const graph::GraphView& view);
 
   Mutex mutex_;
   std::vector<std::weak_ptr<RunningCopy>> copies_ ABSL_GUARDED_BY(mutex_);
-  // The checksum of the system records when they last showed no unfinished copy.
-  std::optional<Sum128> clean_records_ ABSL_GUARDED_BY(mutex_);
+  // No database up to this number is an unfinished copy. Unknown until the leader's first sweep.
+  std::optional<graph::DatabaseNo> finished_up_to_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace graft::server

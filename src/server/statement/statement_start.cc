@@ -82,6 +82,8 @@ Status StatementStart::plan_and_admit(const StartVersion& version, StartFacts* f
   GRAFT_TRY(refuse_if(may_be_new(request_.database) || !setting_.impersonator.empty(), Refusal::kByRecords,
                       enter_database()));
   const std::shared_ptr<const DatabaseChoice> entered = setting_.database;
+  // Also a statement that uses `system` fixes the version of its transaction.
+  if (in_transaction_ && has_linearizable_reads()) facts->needed = Freshness::kLinearizable;
   PastVersions::View seen = visible_part(present(), setting_);
   if (prepared_ == nullptr) {
     // There is no plan yet, so choose the tenant by the statement's first words (begins_with_server_command).
@@ -122,12 +124,9 @@ Status StatementStart::plan_and_admit(const StartVersion& version, StartFacts* f
 Status StatementStart::admit_parts(const graph::GraphView& view, StartFacts* facts) {
   GRAFT_TRY_ASSIGN(cypher::PartGraphs graphs,
                    prepared_->part_graphs(started_.parameters, view, setting_.database->moment_text));
-  if (graphs.has_moment) facts->needed = Freshness::kLinearizable;
+  if (graphs.needs_latest) facts->needed = Freshness::kLinearizable;
   if (!graphs.other_present) return {};
   if (prepared_->effects().writes()) return write_beside_other_graph(*graphs.other_present);
-  // Rows can choose the graphs, so any database may be among them.
-  if (!view.everything().unrecorded().system_record(graph::kLinearizableReadsKey).empty())
-    facts->needed = Freshness::kLinearizable;
   return read_other_database(*std::move(graphs.other_present));
 }
 

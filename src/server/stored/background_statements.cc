@@ -77,7 +77,7 @@ void BackgroundStatements::on_leadership_lost() {
   with_after_triggers_.clear();
   failing_statements_.clear();
   agenda_ = {};
-  awaiting_place_.clear();
+  for (JobQueue& queue : queues_) queue = {queue.longest_hold};
   report_failing();
 }
 
@@ -169,7 +169,8 @@ env::Duration BackgroundStatements::poll(const replication::MaintenanceRound& ro
   }
   start_jobs(round);
   report_failing();
-  if (!with_after_triggers_.empty() || job_places_.any_taken()) return {};
+  const auto is_busy = [](const JobQueue& queue) { return !queue.holders.empty(); };
+  if (!with_after_triggers_.empty() || std::ranges::any_of(queues_, is_busy)) return {};
   return std::min(kStoredPollInterval, agenda_.first_time() - begun);
 }
 
@@ -182,10 +183,12 @@ void BackgroundStatements::visit(graph::DatabaseNo number, Database& database,
     database.may_start_run |= tracked->is_due;
   }
   if (std::exchange(database.may_start_run, false)) {
-    const graph::GraphView view(round.version.in(number));
-    while (start_next_run(database, graph::StoredStatement::Kind::kTrigger, view, round)) {
+    const auto any = [](const graph::StoredStatement&) { return true; };
+    while (start_next_run(database, graph::StoredStatement::Kind::kTrigger, any, round) != nullptr) {
     }
-    if (!std::exchange(database.awaits_place, true)) awaiting_place_.push_back(number);
+    for (size_t queue = 0; queue < queues_.size(); ++queue) {
+      if (!std::exchange(database.awaits_place[queue], true)) queues_[queue].waiting.push_back(number);
+    }
   }
   failing_statements_.erase(number);
   for (const auto& tracked : database.statements) {
@@ -260,9 +263,13 @@ auto BackgroundStatements::runnable(const Database& database, graph::StoredState
 }
 
 // Jobs and triggers have separate places, so that a long job stops no trigger. A run that gets no place stays due.
-// Returns whether a run has started.
-bool BackgroundStatements::start_next_run(const Database& database, graph::StoredStatement::Kind kind,
-                                          const graph::GraphView& view, const replication::MaintenanceRound& round) {
+// Returns the statement whose run has started, or null.
+auto BackgroundStatements::start_next_run(const Database& database, graph::StoredStatement::Kind kind, Choice is_wanted,
+                                          const replication::MaintenanceRound& round) -> std::shared_ptr<Tracked> {
+  auto due = runnable(database, kind);
+  std::erase_if(due, [&](const std::shared_ptr<Tracked>* tracked) { return !is_wanted(*(*tracked)->stored); });
+  if (due.empty()) return nullptr;
+  const graph::GraphView view(round.version.in((*due.front())->database));
   const bool is_job = kind == graph::StoredStatement::Kind::kJob;
   const graph::TenantLimits limits = graph::database_of(view).value_or(graph::DatabaseRecord()).options.limits;
   const uint64_t places =
@@ -270,7 +277,7 @@ bool BackgroundStatements::start_next_run(const Database& database, graph::Store
   uint64_t running = 0;
   for (const auto& tracked : database.statements)
     running += tracked->running != nullptr && tracked->stored->kind == kind ? 1 : 0;
-  for (auto due = runnable(database, kind); running < places && !due.empty();) {
+  while (running < places && !due.empty()) {
     const auto oldest = std::ranges::min_element(due, {}, [](const auto* tracked) { return (*tracked)->last_start; });
     const std::shared_ptr<Tracked>& tracked = **oldest;
     due.erase(oldest);
@@ -281,29 +288,34 @@ bool BackgroundStatements::start_next_run(const Database& database, graph::Store
     auto ticket = sessions_->services().replica.issue_ticket(
         {.kind = is_job ? replication::WorkKind::kBound : replication::WorkKind::kRepeatable,
          .database = tracked->database});
-    if (!ticket) return false;  // a planned handover has begun, and the next leader will start this run
+    if (!ticket) return nullptr;  // a planned handover has begun, and the next leader will start this run
     tracked->ticket = std::move(*ticket);
-    tracked->has_place = is_job;
-    if (is_job) job_places_.take(now());
     start_run(tracked, view);
-    return true;
+    return tracked;
   }
-  return false;
+  return nullptr;
 }
 
 void BackgroundStatements::start_jobs(const replication::MaintenanceRound& round) {
   const size_t places = std::max(kMaxRunningJobs, sessions_->services().processors.size() / 2);
-  while (!awaiting_place_.empty() && job_places_.has_place(places, now())) {
-    const graph::DatabaseNo number = awaiting_place_.front();
-    awaiting_place_.pop_front();
-    const auto found = databases_.find(number);
-    if (found == databases_.end()) continue;
-    Database& database = found->second;
-    database.awaits_place =
-        start_next_run(database, graph::StoredStatement::Kind::kJob, graph::GraphView(round.version.in(number)), round);
-    if (database.awaits_place) awaiting_place_.push_back(number);
+  for (size_t number = 0; number < queues_.size(); ++number) {
+    JobQueue& queue = queues_[number];
+    const auto is_in_queue = [&](const graph::StoredStatement& job) {
+      return (job.occasion == graph::StoredStatement::Occasion::kOnSchedule) == (number == 1);
+    };
+    std::erase_if(queue.holders, [&](const std::shared_ptr<Tracked>& holder) {
+      return holder->running == nullptr || now() - holder->last_start >= queue.longest_hold;
+    });
+    for (; !queue.waiting.empty() && queue.holders.size() < places; queue.waiting.pop_front()) {
+      const auto found = databases_.find(queue.waiting.front());
+      if (found == databases_.end()) continue;
+      const auto started = start_next_run(found->second, graph::StoredStatement::Kind::kJob, is_in_queue, round);
+      found->second.awaits_place[number] = started != nullptr;
+      if (started == nullptr) continue;
+      queue.holders.push_back(started);
+      queue.waiting.push_back(found->first);
+    }
   }
-  if (awaiting_place_.empty()) job_places_.close_unused();
 }
 
 // A short job would otherwise leave its place empty for most of the time until the next poll.
@@ -347,9 +359,7 @@ std::function<void(const Status&, size_t)> BackgroundStatements::on_end(const st
       // A guard or a constraint refuses the whole transaction. Shorter runs find the commit that is the cause.
       if (!outcome.ok() && commits > 1 && !postpones_run(outcome.error())) tracked->max_commits = commits / 2;
       else end_run(tracked, outcome);
-      if (!std::exchange(tracked->has_place, false)) return;
-      job_places_.release();
-      start_jobs_between_polls();
+      if (tracked->stored->kind == graph::StoredStatement::Kind::kJob) start_jobs_between_polls();
     });
   };
 }

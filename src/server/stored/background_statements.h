@@ -1,16 +1,17 @@
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <set>
 
+#include <absl/functional/function_ref.h>
 #include <prometheus/gauge.h>
 #include <prometheus/registry.h>
 
 #include "replication/maintenance/agenda.h"
 #include "server/stored/background_task.h"
 #include "server/stored/before_triggers.h"
-#include "server/stored/job_places.h"
 
 namespace graft::server {
 
@@ -37,7 +38,6 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     graph::StoredStatementPtr stored;
     std::shared_ptr<Canceller> running;  // null unless a write is under way
     replication::WorkTicket ticket;      // held during a run
-    bool has_place = false;              // in job_places_
     env::Duration next_check{0}, retry_at{0}, last_start{0};
     size_t max_commits = kMaxCommitsOfRun;  // of an `after` trigger's next run
     uint32_t failed_attempts = 0;
@@ -50,8 +50,16 @@ class BackgroundStatements final : public replication::MaintenanceJob,
     Sum128 catalog;
     std::vector<std::shared_ptr<Tracked>> statements;  // in the catalog's order
     bool may_start_run = false;                        // a run has become due, or has ended
-    bool awaits_place = false;                         // it is in awaiting_place_
+    std::array<bool, 2> awaits_place = {};             // for each of queues_
   };
+
+  // The jobs of all databases share a few places, so that many jobs at one time leave room for clients.
+  struct JobQueue {
+    env::Duration longest_hold;  // a run then gives up its place, so that long runs shut out no other job
+    std::vector<std::shared_ptr<Tracked>> holders = {};
+    std::deque<graph::DatabaseNo> waiting = {};  // these databases may have due jobs, and take turns
+  };
+  using Choice = absl::FunctionRef<bool(const graph::StoredStatement&)>;
 
   void release_roots();
   void report_failing();
@@ -63,8 +71,8 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   bool check(const std::shared_ptr<Tracked>& tracked, const replication::MaintenanceRound& round);
   static std::vector<const std::shared_ptr<Tracked>*> runnable(const Database& database,
                                                                graph::StoredStatement::Kind kind);
-  bool start_next_run(const Database& database, graph::StoredStatement::Kind kind, const graph::GraphView& view,
-                      const replication::MaintenanceRound& round);
+  std::shared_ptr<Tracked> start_next_run(const Database& database, graph::StoredStatement::Kind kind, Choice is_wanted,
+                                          const replication::MaintenanceRound& round);
   void start_jobs(const replication::MaintenanceRound& round);
   void start_jobs_between_polls();
   void start_run(const std::shared_ptr<Tracked>& tracked, const graph::GraphView& view);
@@ -84,8 +92,9 @@ class BackgroundStatements final : public replication::MaintenanceJob,
   std::set<graph::DatabaseNo> with_after_triggers_;
   std::map<graph::DatabaseNo, size_t> failing_statements_;  // without the databases that have none
   replication::Agenda agenda_;                              // has the earliest Tracked::next_check of each database
-  JobPlaces job_places_;
-  std::deque<graph::DatabaseNo> awaiting_place_;  // these may have due jobs, and take turns
+  // For the jobs without and with a schedule. A job for the night can wait longer than one that a user has just
+  // submitted.
+  std::array<JobQueue, 2> queues_ = {JobQueue{std::chrono::milliseconds(100)}, JobQueue{std::chrono::seconds(5)}};
   // As of the last check of all statements.
   Sum128 records_;
   env::Duration clock_offset_{0};  // from the monotonic time to the cluster's

@@ -128,6 +128,31 @@ def test_only_the_owner_gets_grants_and_no_more_than_in_the_template(members, ba
         assert sorted(roles) == ["PUBLIC", f"template_owner_{owner.user}", owner.user]
 
 
+def test_an_owner_with_grants_everywhere_keeps_the_denials(members, base):
+    with user_with(members.leader(), base) as owner:
+        for text in (
+            "REVOKE ACCESS ON DATABASE DB FROM",
+            "REVOKE READ HISTORY ON DATABASE DB FROM",
+            "GRANT ROLE architect TO",
+            "DENY DELETE ON GRAPH DB TO",
+        ):
+            base.admin(f"{text} {owner.user}")
+        owner.each("CREATE (:Seed)", "CALL apoc.periodic.repeat('j', 'MATCH (s:Seed) DELETE s', 3600)")
+        tenant = tenant_of(base)
+        wait_for(lambda: states(tenant, "periodic") == {"j": "failing"}, "the job is refused")
+        assert tenant.nodes() == 1
+
+
+def test_the_grants_of_owners_open_no_snapshot_of_a_replaced_database(members, base):
+    replaced = new_database(base)
+    replaced.each("CREATE (:Secret)", "CALL db.snapshot.create('old')")
+    with user_with(members.leader(), base, *OWNER) as owner:
+        owner.plain("CALL apoc.periodic.repeat('j', 'RETURN 1', 3600)")
+    with replaced.refused("Forbidden", "snapshots"):
+        replaced.admin(f"CREATE OR REPLACE DATABASE DB FROM TEMPLATE {base.database}")
+    assert replaced.nodes() == 1
+
+
 def test_the_caller_has_to_be_allowed_to_act_for_the_owners(members, base):
     base.plain("CALL apoc.periodic.repeat('j', 'RETURN 1', 3600)")
     with user_with(members.leader(), base, *WRITER, "GRANT CREATE DATABASE ON DBMS") as caller:
@@ -183,6 +208,10 @@ READS = {
     "auto-commit": lambda graph: graph.plain(VALUE),
     "transaction": lambda graph: read_in_transaction(graph, VALUE),
     "later statement": lambda graph: read_in_transaction(graph, "EXPLAIN RETURN 1", VALUE),
+    "after system": lambda graph: read_in_transaction(graph, "USE system SHOW DATABASES", VALUE),
+    "named subquery": lambda graph: graph.at("default").plain(
+        f"CALL () {{ USE {graph.database} {VALUE} AS n }} RETURN n"
+    ),
     "use": lambda graph: graph.at("default").plain(f"USE {graph.database} {VALUE}"),
     "subquery": lambda graph: graph.at("default").plain(
         f"UNWIND [$name] AS g CALL (g) {{ USE graph.byName(g) {VALUE} AS n }} RETURN n", name=graph.database

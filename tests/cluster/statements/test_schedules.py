@@ -58,7 +58,9 @@ def test_each_time_runs_once_while_the_clocks_jump(timed, zone, moment):
     draw = random.Random(f"{SEED} {zone} {moment}")
     now = int(datetime.datetime.fromisoformat(moment).timestamp()) + 30
     set_clock(server, graph, now)
-    times = {f"{minute} {hour} * * *": (hour, minute) for hour in (0, 1, 2, 3, 23) for minute in (0, draw.randrange(60))}
+    times = {
+        f"{minute} {hour} * * *": (hour, minute) for hour in (0, 1, 2, 3, 23) for minute in (0, draw.randrange(60))
+    }
     for cron in times:
         graph.plain(SCHEDULE, name=cron, body=f"CREATE (:Run {{job: '{cron}'}})", cron=cron, zone=zone)
     due = {cron: next_time(*times[cron], zone, now) for cron in times}
@@ -113,15 +115,30 @@ def test_a_wrong_schedule_is_refused(shared_server, cron, config, words):
 def test_long_jobs_of_some_tenants_shut_out_no_other(shared_server):
     endless = "UNWIND range(1, 1000000) AS i CALL apoc.util.sleep(50) RETURN count(*)"
     with Graph(shared_server) as connection:
-        tenants = [new_database(connection) for _ in range(5)]
-        for tenant in tenants[:4]:
+        tenants = [new_database(connection) for _ in range(13)]
+        for tenant in tenants[:-1]:
             tenant.plain("CALL apoc.periodic.submit('long', $body)", body=endless)
         running = "SHOW TRANSACTIONS YIELD currentQuery WHERE currentQuery = $body RETURN count(*)"
-        wait_for(lambda: connection.value(running, body=endless) == 4, "the long jobs hold all places")
-        tenants[4].plain("CALL apoc.periodic.submit('short', 'CREATE ()')")
-        wait_for(lambda: tenants[4].nodes() == 1, "the short job runs")
+        wait_for(lambda: connection.value(running, body=endless) == 12, "all long jobs run")
+        tenants[-1].plain("CALL apoc.periodic.submit('short', 'CREATE ()')")
+        wait_for(lambda: tenants[-1].nodes() == 1, "the short job runs")
         for tenant in tenants:
             tenant.admin("DROP DATABASE DB")
+
+
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_a_job_that_is_declared_again_during_its_run_repeats_no_batch(timed, is_changed):
+    server, graph = timed
+    body = "MATCH (a:Account) CALL (a) { CALL apoc.util.sleep(100) SET a.n = a.n + 1 } IN TRANSACTIONS OF 1 ROW"
+    declare = "CALL apoc.periodic.schedule('j', $body, '0 2 * * *', {commitBatches: true})"
+    graph.plain("UNWIND range(1, 10) AS i CREATE (:Account {n: 0})")
+    graph.plain(declare, body=body)
+    server.let_pass(24)
+    wait_for(lambda: graph.value("MATCH (a:Account) RETURN sum(a.n)") > 0, "the run begins")
+    graph.plain(declare, body=body + " " * is_changed)
+    outcome = wait_for(lambda: graph.value("CALL apoc.periodic.list() YIELD lastOutcome"), "the run ends")
+    assert graph.value("MATCH (a:Account) RETURN max(a.n)") == 1
+    assert is_changed or (outcome, graph.value("MATCH (a:Account) RETURN min(a.n)")) == ("succeeded", 1)
 
 
 def test_no_time_runs_twice_across_a_failover(tmp_path):

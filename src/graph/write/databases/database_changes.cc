@@ -13,6 +13,12 @@
 namespace graft::graph {
 namespace {
 
+void mark_linearizable(GraphMutations& transaction, DatabaseNo number, bool is_linearizable) {
+  const std::string key = fmt::format("{}{}", kLinearizableReadsPrefix, number);
+  if (is_linearizable == transaction.view().everything().system_record(key).empty())
+    transaction.set_system_record(key, is_linearizable ? "1" : "");
+}
+
 // The commit frees the database's pages unless the graph is kept for UNDROP. Even an empty graph is kept, because a
 // concurrent write may commit before the drop.
 void erase_database_number(GraphMutations& transaction, const DatabaseRecord& database, const Dropping* dropping) {
@@ -33,6 +39,7 @@ void erase_database_number(GraphMutations& transaction, const DatabaseRecord& da
     origin.lineage.add(database.name);  // the name's record may be gone already
     changes.remove_origin(number, origin);
   }
+  mark_linearizable(transaction, number, false);
   transaction.set_system_record(database_number_key(number), number == 0 ? kDroppedRecord : "");
   DatabaseCounts counts = database_counts(transaction.view());
   --counts.databases;
@@ -61,7 +68,7 @@ void erase_unfinished_name(GraphMutations& transaction, const DatabaseRecord& un
 
 void put_database(GraphMutations& transaction, const DatabaseRecord& database) {
   transaction.set_system_record(database_key(database.name), encode_database(database));
-  if (database.options.linearizable_reads) transaction.set_system_record(kLinearizableReadsKey, "1");
+  mark_linearizable(transaction, database.number, database.options.linearizable_reads);
 }
 
 Status open_database(GraphMutations& transaction, DatabaseRecord database, const DatabaseDescription& description) {

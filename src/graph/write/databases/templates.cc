@@ -6,6 +6,7 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "graph/access/kept_graphs.h"
 #include "graph/access/owner.h"
 #include "graph/history/change_stream.h"
 #include "graph/write/stored_progress.h"
@@ -57,14 +58,20 @@ std::vector<Privilege> privileges_for_tenant(const GraphView& records, const Use
 }
 
 // The grants go to a role of the owner alone, because the other members of the owner's roles must not gain a tenant.
-// The denials go along, so that the grants allow no more than they do in the template.
+// The denials go along, so that a job may do no more than it does in the template.
 Status pass_on_grants(GraphMutations& transaction, const std::string& owner, const TemplateStart& start) {
   constexpr size_t kLongestRoleStem = 100;
   const GraphView& records = transaction.view().everything();
   std::optional<UserRecord> user = find_user(records, owner);
   if (!user) return {};
   const std::vector<Privilege> privileges = privileges_for_tenant(records, *user, start.source, start.target);
-  if (std::ranges::all_of(privileges, &Privilege::deny)) return {};
+  if (privileges.empty()) return {};
+  if (!std::ranges::all_of(privileges, &Privilege::deny) && !snapshots_of(records, records.database()).empty()) {
+    return Error{ErrorCode::kForbidden,
+                 fmt::format("The owners of the template's jobs and triggers would get to read the snapshots of '{}'. "
+                             "Drop those snapshots, or that database, first.",
+                             start.target)};
+  }
 
   const std::string description = fmt::format("What {} may do in the databases that were made from templates.", owner);
   std::string stem = fmt::format("template_owner_{}", owner).substr(0, kLongestRoleStem);
