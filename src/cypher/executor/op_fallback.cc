@@ -34,11 +34,22 @@ class SeekFallback final : public Operator {
 
  private:
   void start() override {
-    seeks_ = plan_.reason != PlanFallback::kLabels || cover_.holds();
+    seeks_ = plan_.reason != PlanFallback::kLabels || (!is_scan_cheaper() && cover_.holds());
     // Seeks that find nothing have no hits, and a run with many of them has to be corrected like any other.
     if (seeks_ && plan_.cover.covering.size() > 1) hit(plan_.cover.covering.size());
     if (seeks_) left().open(argument());
     else other_.open(right(), argument());
+  }
+
+  // A scan with a key reads the nodes once for all runs. That pays once the seeks in several indexes have cost as much.
+  bool is_scan_cheaper() {
+    constexpr uint64_t kNodesPerSeek = 16, kFewSeeks = 1024;  // few seeks cost little, and conflict with fewer writes
+    if (plan_.cover.covering.size() <= 1) return false;
+    seek_count_ += plan_.cover.covering.size();
+    const PlanNode* scan = plan_.right;
+    while (scan->left != nullptr) scan = scan->left;
+    return scan->lookup != nullptr && seek_count_ > kFewSeeks &&
+           seek_count_ * kNodesPerSeek > context().view().meta().node_count;
   }
 
   Batch* next() override {
@@ -55,6 +66,7 @@ class SeekFallback final : public Operator {
   LabelCoverCheck cover_;
   PipelineReader other_;
   bool seeks_ = true;
+  uint64_t seek_count_ = 0;
 };
 
 // Remembers the rows that one side has returned, and takes them out of the other side's. If the rows show the entity

@@ -31,6 +31,16 @@ int64_t scanned_rows(const PlanDescription& plan) {
   return rows;
 }
 
+TEST(CoveringSeeks, GiveWayToAScanIfTheRowsAreMany) {
+  InProcessDatabase database;
+  create_symbols(&database);
+  const Result<QueryAnswer> answer =
+      database.run("PROFILE UNWIND range(0, 99999) AS i MATCH (n {id: i}) RETURN count(*)");
+  ASSERT_TRUE(answer.ok());
+  EXPECT_EQ(answer->rows[0][0].as_integer(), 4000);
+  EXPECT_GT(scanned_rows(answer->profile.value()), 0);
+}
+
 TEST(CoveringSeeks, GiveTheRowsOfAScan) {
   const std::vector<std::string> changes = {"CREATE (:Function:Symbol {id: 5})",
                                             "CREATE (n:Function {id: 5}) SET n:Symbol",

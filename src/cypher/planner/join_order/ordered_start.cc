@@ -128,6 +128,12 @@ std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, co
   keyed.rows = std::max(keyed.rows, start.rows);
   MatchState for_order = keyed;
   for_order.for_order = true;
+  // A subquery may start at a key, and only a known end keeps a search from listing countless paths.
+  const auto is_countless = [&](const GraphEdge& e) { return inputs_.estimates.may_have_countless_paths(g, e); };
+  const bool needs_keys =
+      !keyed.steps.empty() && (!wanted.later_filters.empty() ||
+                               std::ranges::any_of(g.predicates, contains_subquery, &GraphPredicate::expression) ||
+                               std::ranges::any_of(g.edges, is_countless));
   const auto is_sought_without_keys = [&](const LeafChoice& leaf) {
     const auto is_known = [&](int p) {
       return std::ranges::none_of(g.predicates[static_cast<size_t>(p)].needs,
@@ -151,9 +157,7 @@ std::optional<OrderedStart> JoinOrder::cheapest_in_order(const QueryGraph& g, co
       apply_step(g, {.leaf = leaf}, &next.plan);
       next.plan = continue_in_order(g, std::move(next.plan));
       // A key that is bound first may be a hub, which each entity then has to be matched against.
-      const auto needs_keys = [&](const GraphPredicate& p) { return contains_subquery(p.expression); };
-      if (!keyed.steps.empty() && std::ranges::none_of(g.predicates, needs_keys) && wanted.later_filters.empty() &&
-          is_sought_without_keys(leaf)) {
+      if (!keyed.steps.empty() && !needs_keys && is_sought_without_keys(leaf)) {
         MatchState expanded = greedy_from(g, leaf, unkeyed);
         if (only_expands_from(leaf, expanded.steps)) next.plan = std::move(expanded);
       }

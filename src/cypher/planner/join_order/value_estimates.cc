@@ -63,7 +63,7 @@ std::optional<double> CardinalityEstimator::list_length(const Expr* list) const 
     list = parameter_aliases_.at(list->slot);
   ExpressionInputs inputs;
   inputs.add(list);
-  if (!inputs.pure || !inputs.variables.empty()) return std::nullopt;
+  if (!inputs.pure || !inputs.parameters || !inputs.variables.empty()) return std::nullopt;
   const std::optional<double> share =
       use_sample({.variable = kListInParameters, .predicates = {const_cast<Expr*>(list)}, .text = to_text(*list)});
   return share ? std::optional(std::max(1.0, std::round(*share * kLongestList))) : std::nullopt;
