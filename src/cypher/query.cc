@@ -479,7 +479,9 @@ class Engine final : public QueryEngine, public NestedStatements {
     if (const size_t heap = context.memory().heap_held(); heap > heap_before)
       context.memory().hand_over(heap - heap_before);  // the cache holds the plan
     if (better == nullptr) {
-      running.work_limit.store(verdict.work_limit, std::memory_order_relaxed);
+      // The same run must not be reviewed again, not even with the extra weight of a contest's lost work.
+      running.work_limit.store(std::max(verdict.work_limit, work_limit_after(static_cast<double>(work))),
+                               std::memory_order_relaxed);
       return verdict;
     }
     verdict = {.corrected = true};

@@ -267,7 +267,12 @@ auto BackgroundStatements::runnable(const Database& database, graph::StoredState
 auto BackgroundStatements::start_next_run(const Database& database, graph::StoredStatement::Kind kind, Choice is_wanted,
                                           const replication::MaintenanceRound& round) -> std::shared_ptr<Tracked> {
   auto due = runnable(database, kind);
-  std::erase_if(due, [&](const std::shared_ptr<Tracked>* tracked) { return !is_wanted(*(*tracked)->stored); });
+  env::Duration others_last_start = env::Duration::max();  // the earliest among the due jobs of the other queue
+  std::erase_if(due, [&](const std::shared_ptr<Tracked>* tracked) {
+    if (is_wanted(*(*tracked)->stored)) return false;
+    others_last_start = std::min(others_last_start, (*tracked)->last_start);
+    return true;
+  });
   if (due.empty()) return nullptr;
   const graph::GraphView view(round.version.in((*due.front())->database));
   const bool is_job = kind == graph::StoredStatement::Kind::kJob;
@@ -280,6 +285,8 @@ auto BackgroundStatements::start_next_run(const Database& database, graph::Store
   while (running < places && !due.empty()) {
     const auto oldest = std::ranges::min_element(due, {}, [](const auto* tracked) { return (*tracked)->last_start; });
     const std::shared_ptr<Tracked>& tracked = **oldest;
+    // The database's last place is for the job that has waited longest.
+    if (running + 1 == places && others_last_start < tracked->last_start) return nullptr;
     due.erase(oldest);
     tracked->is_due = false;
     const bool is_still_due = check(tracked, round);

@@ -141,6 +141,16 @@ def test_a_job_that_is_declared_again_during_its_run_repeats_no_batch(timed, is_
     assert is_changed or (outcome, graph.value("MATCH (a:Account) RETURN min(a.n)")) == ("succeeded", 1)
 
 
+def test_busy_jobs_of_the_same_database_shut_out_no_schedule(shared_server):
+    with Graph(shared_server) as connection:
+        graph = new_database(connection, "OPTIONS {maxConcurrentTransactions: 2}")  # which leaves one place for jobs
+        for name in "ab":
+            graph.plain("CALL apoc.periodic.repeat($name, 'CALL apoc.util.sleep(1200)', 1)", name=name)
+        graph.plain(SCHEDULE, name="j", body="CREATE ()", cron="* * * * * *", zone="UTC")
+        wait_for(lambda: graph.nodes() > 0, "the scheduled job runs")
+        graph.admin("DROP DATABASE DB")
+
+
 def test_no_time_runs_twice_across_a_failover(tmp_path):
     # The job notes the time that it is run for.
     note = "CALL apoc.periodic.list() YIELD nextRun CREATE (:Run {time: nextRun.epochSeconds})"
