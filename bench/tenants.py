@@ -23,7 +23,7 @@ from databases import processor_seconds
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "cluster"), str(ROOT / "tests" / "drivers")]
-import bolt
+from bolt import PULL, RUN, Bolt, framed  # type: ignore[attr-defined]  # that of the tests, not bench/bolt.py
 from harness import AUTH, BUILD, Cluster, Server, wait_for
 
 TEMPLATE = [
@@ -40,11 +40,11 @@ READERS = 64
 IDLE_SECONDS = 10
 
 
-def connect(server: Server, auth: tuple[str, str] = AUTH) -> bolt.Bolt:
-    return bolt.Bolt(server.address, (5, 4), auth)
+def connect(server: Server, auth: tuple[str, str] = AUTH) -> Bolt:
+    return Bolt(server.address, (5, 4), auth)
 
 
-def run(connection: bolt.Bolt, database: str, text: str) -> list[list[object]]:
+def run(connection: Bolt, database: str, text: str) -> list[list[object]]:
     rows: list[list[object]] = connection.run(text, {}, {"db": database})[0]
     return rows
 
@@ -89,7 +89,7 @@ def idle_cost(cluster: Cluster) -> float:
     return statistics.median(costs)
 
 
-def waits_until(connection: bolt.Bolt, is_over: Callable[[], bool]) -> list[float]:
+def waits_until(connection: Bolt, is_over: Callable[[], bool]) -> list[float]:
     waits = []
     while not is_over():
         waits.append(1000 * seconds_of(lambda: run(connection, "default", "CREATE (:Click)")))
@@ -97,7 +97,7 @@ def waits_until(connection: bolt.Bolt, is_over: Callable[[], bool]) -> list[floa
     return waits
 
 
-def measure_nightly_jobs(leader: Server, connection: bolt.Bolt, tenants: int) -> None:
+def measure_nightly_jobs(leader: Server, connection: Bolt, tenants: int) -> None:
     start = int(time.time()) + 6 + tenants // 300
     clock = time.gmtime(start)
     in_all_tenants(leader, NIGHTLY.format(f"{clock.tm_sec} {clock.tm_min} {clock.tm_hour} * * *"))
@@ -122,7 +122,7 @@ def measure_nightly_jobs(leader: Server, connection: bolt.Bolt, tenants: int) ->
 
 def read_rate(follower: Server, database: str, seconds: float = 2) -> float:
     """Each client sends its next read when the last is answered. The answers are short, and come in one piece."""
-    request = bolt.framed(bolt.RUN, READ, {}, {"db": database, "mode": "r"}) + bolt.framed(bolt.PULL, {"n": -1})
+    request = framed(RUN, READ, {}, {"db": database, "mode": "r"}) + framed(PULL, {"n": -1})
     clients = [connect(follower) for _ in range(READERS)]
     with selectors.DefaultSelector() as selector:
         for client in clients:
