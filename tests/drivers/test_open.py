@@ -231,19 +231,19 @@ def test_the_tools_open_directories(data, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "command",
+    ("command", "reason"),
     [
-        ["lgraph_cli", "RETURN 1"],
-        ["lgraph_import", "--nodes", "Person=people.csv"],
-        ["lgraph_export", "--to", "export"],
-        ["lgraph_backup", "create", "--to", "backup"],
+        (["lgraph_cli", "RETURN 1"], "it has other files"),
+        (["lgraph_import", "--nodes", "Person=people.csv"], "it has other files"),
+        (["lgraph_export", "--to", "export"], "it has no data"),
+        (["lgraph_backup", "create", "--to", "backup"], "it has no data"),
     ],
 )
-def test_the_tools_say_why_they_cannot_open(data, command):
+def test_the_tools_say_why_they_cannot_open(data, command, reason):
     (data.parent / "people.csv").write_text("id\n1\n")
     command = [PROGRAM.with_name(command[0]), *command[1:], "--open", "."]
     done = run(*command, cwd=data.parent)
-    assert done.returncode != 0 and "cannot open .: it has other files" in done.stderr
+    assert done.returncode != 0 and f"cannot open .: {reason}" in done.stderr
     done = run(*command, "--uri", "bolt://127.0.0.1:1", cwd=data.parent)
     assert done.returncode != 0 and "--open" in done.stderr
 

@@ -217,7 +217,8 @@ Row resume_job(const ProcedureCall& call, const StoredStatementPtr& old) {
     throw_error(ErrorCode::kArgument,
                 "An erasure has removed the statement of the " + job.title() + ": submit the job again.");
   if (!progress.error.empty()) progress = {.last_run = progress.last_run};  // the failed run is repeated at once
-  else if (progress.due_ms == 0) progress = first_progress(call, job, old->job().schedule);  // it was imported
+  else if (progress.due_ms == 0)                                            // an imported job has no time yet
+    progress.due_ms = first_progress(call, job, old->job().schedule).due_ms;
   activate(call, &job, progress);
   return job_row(job);
 }

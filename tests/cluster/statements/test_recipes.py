@@ -30,13 +30,7 @@ EXCUSED = {
     "develop/retrieval.md#store-chunks": "it fills an empty database, and tests/cli/test_guide.py runs it",
     **{
         f"develop/tenants.md#{anchor}": "tests/cluster/databases/test_tenants.py follows the page"
-        for anchor in (
-            "make-a-template",
-            "migrate-all-tenants",
-            "run-a-nightly-job",
-            "restore-one-tenant",
-            "erase-one-tenant",
-        )
+        for anchor in ("make-a-template", "migrate-all-tenants", "run-a-nightly-job")
     },
     "develop/databases.md#databases": "it writes to a database that it has just created",
 }

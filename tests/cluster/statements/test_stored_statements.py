@@ -382,9 +382,10 @@ def test_routines_belong_to_a_database_and_run_as_the_caller(shared, leader, db)
 
 def test_the_manuals_examples(db):
     blocks = re.findall(r"```cypher\n(.*?)```", (ROOT / "docs/develop/stored-statements.md").read_text(), re.DOTALL)
-    assert len(blocks) == 3
-    answers = [[db.plain(text) for text in block.split(";\n") if text][-1] for block in blocks]
-    assert answers == [[[True]], [["close-orders", "active"]], [[1]]]
+    stamped, states, times, orders = ([db.plain(text) for text in block.split(";\n") if text][-1] for block in blocks)
+    assert (stamped, states, orders) == ([[True]], [["close-orders", "active"]], [[1]])
+    ((last_run, last_outcome, next_run),) = (row[1:] for row in times if row[0] == "drop-drafts")
+    assert (last_run, last_outcome) == (None, None) and next_run is not None
 
 
 def test_definitions_survive_failover_restart_and_restore(cluster, tmp_path):
