@@ -41,6 +41,19 @@ TEST(CoveringSeeks, GiveWayToAScanIfTheRowsAreMany) {
   EXPECT_GT(scanned_rows(answer->profile.value()), 0);
 }
 
+TEST(CoveringSeeks, ServeAShortListAndLeaveALongOneToAJoin) {
+  InProcessDatabase database;
+  create_symbols(&database);
+  const auto scanned_for = [&](int length) {
+    const graph::Value ids = database.run("RETURN range(1, " + std::to_string(length) + ")").value().rows[0][0];
+    const std::string text = "PROFILE UNWIND $ids AS i MATCH (n {id: i}) RETURN count(*)";
+    return scanned_rows(database.run(text, {{"ids", ids}}).value().profile.value());
+  };
+  EXPECT_EQ(scanned_for(5), 0);
+  EXPECT_EQ(scanned_for(2000), 4000);  // each node once
+  EXPECT_EQ(scanned_for(5), 0);
+}
+
 TEST(CoveringSeeks, GiveTheRowsOfAScan) {
   const std::vector<std::string> changes = {"CREATE (:Function:Symbol {id: 5})",
                                             "CREATE (n:Function {id: 5}) SET n:Symbol",

@@ -115,6 +115,15 @@ TEST_F(OrderedPages, AnErrorCountsOnlyIfItsRowWouldReachThePage) {
   }
 }
 
+TEST_F(OrderedPages, APredicateOnAVariableOfTheFiltersPatternMayFail) {
+  const auto page = [&](const std::string& reader) {
+    return rows_of("MATCH (p:Post) WHERE p.id >= 0 AND EXISTS { (r:Reader {id: " + reader +
+                   "})-[:FOLLOWS]->(p) WHERE 6 / r.id > 2 } RETURN p.id ORDER BY p.id DESC LIMIT 2");
+  };
+  EXPECT_EQ(page("1"), (std::vector<std::string>{"[2]", "[1]"}));
+  EXPECT_EQ(page("0"), std::vector<std::string>{"/ by zero"});
+}
+
 TEST_F(OrderedPages, ATransactionHoldsOnlyTheReadsOfTheWinner) {
   const auto commits_beside = [&](int reader, const std::string& write) {
     InProcessDatabase::Session session(database_);
@@ -160,6 +169,14 @@ TEST_F(OrderedPages, AFirstPageDoesNotListAllRowsOfAHub) {
       "LIMIT 10";
   EXPECT_EQ(rows_of(text).size(), 10);
   EXPECT_LT(hits_of(text), 100'000);
+}
+
+TEST_F(OrderedPages, APageForEachOfManyRowsMatchesItsPatternOnce) {
+  ASSERT_TRUE(database_.run("MATCH (r:Reader), (t:Tag) WHERE r.id % 7 = t.id CREATE (r)-[:WATCHES]->(t)").ok());
+  const std::string text =
+      "MATCH (r:Reader) CALL (r) { MATCH (r)-[:WATCHES]->(:Tag)<-[:HAS]-(p:Post) WHERE p.day > 297 "
+      "RETURN p ORDER BY p.day DESC LIMIT 30 } RETURN count(*)";
+  EXPECT_LT(hits_of(text), 5'000);
 }
 
 TEST_F(OrderedPages, ANamedFunctionDoesNotKeepThePageFromStopping) {

@@ -40,6 +40,13 @@ bool is_node_scan(const LeafChoice& leaf) {
   return leaf.op == PlanOp::kAllNodesScan || leaf.op == PlanOp::kNodeByLabelScan;
 }
 
+MatchStep scan_instead_of(const LeafChoice& covering, const CardinalityEstimator& estimates) {
+  const PlanOp scan = covering.labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan;
+  return {
+      .leaf = {
+          .op = scan, .node = covering.node, .rows = estimates.nodes_with(covering.labels), .labels = covering.labels}};
+}
+
 // The nodes that single relationships connect with the leaf's entity, or with the incoming row.
 SlotSet nodes_around(const QueryGraph& g, const LeafChoice& leaf, SlotSet nodes) {
   nodes.insert(leaf.edge < 0 ? leaf.node : g.edges[static_cast<size_t>(leaf.edge)].from);
@@ -156,6 +163,8 @@ PlanStream MatchBuilder::pattern_stream(const std::vector<PathPattern*>& pattern
 double MatchBuilder::cost_at_stake(const QueryGraph& g, const MatchState& chosen, bool sorts) const {
   if (chosen.steps.empty() || planned_as_written(g)) return 0;
   const LeafChoice& first = chosen.steps[0].leaf;
+  if (first.cover && chosen.rows > first.rows)  // the incoming rows may be enough for a join with the scan
+    return std::max(chosen.cost * chosen.runs, scan_instead_of(first, estimates_).leaf.rows);
   const bool has_computed_keys = first.index != nullptr && graph::has_computed_keys(first.index->kind);
   bool other_filter = false;
   for (size_t p = 0; p < g.predicates.size(); ++p) {
@@ -391,20 +400,9 @@ PlanNode* MatchBuilder::join_apart(QueryGraph* g, std::vector<bool>* predicate_d
   return join;
 }
 
-static MatchStep scan_instead_of(const LeafChoice& covering, const CardinalityEstimator& estimates) {
-  const PlanOp scan = covering.labels.empty() ? PlanOp::kAllNodesScan : PlanOp::kNodeByLabelScan;
-  return {
-      .leaf = {
-          .op = scan, .node = covering.node, .rows = estimates.nodes_with(covering.labels), .labels = covering.labels}};
-}
-
 // If an equality ties a scan to the rows so far, runs both sides once and joins them by hash.
 bool MatchBuilder::join_leaf(QueryGraph* g, const MatchStep& step, std::vector<bool>* predicate_done, PlanStream* s) {
   const LeafChoice& leaf = step.leaf;
-  if (leaf.cover) {  // the seeks of many rows cost more than one scan
-    const MatchStep scan = scan_instead_of(leaf, estimates_);
-    return s->rows * leaf.cost > scan.leaf.rows && join_leaf(g, scan, predicate_done, s);
-  }
   if (!options_.uses(Optimisation::kHashJoins) || !is_node_scan(leaf) || !s->top || builder_.few_rows_wanted() ||
       builder_.between_updates() || s->rows * leaf.rows < 1000)
     return false;

@@ -42,6 +42,10 @@ void AccessPaths::covering_leaves(const QueryGraph& g, const LeafChoice& scan, c
   if (estimates_.restricted() || state.for_order || std::ranges::none_of(g.predicates, tests_value) ||
       std::ranges::any_of(*out, seeks_own_value))
     return;
+  // For many rows, one scan and a hash table cost less than their seeks.
+  const auto offer = [&](LeafChoice seek) {
+    if (state.rows * seek.cost <= scan.cost + kScanConflictCost) out->push_back(std::move(seek));
+  };
   for (const std::string& name : labels) {
     const std::optional<graph::LabelId> label = catalog_.label(name);
     if (!label) continue;
@@ -50,7 +54,7 @@ void AccessPaths::covering_leaves(const QueryGraph& g, const LeafChoice& scan, c
       if (!seek) continue;
       seek->cover = {*label, {implied}};
       seek->labels = {name};
-      out->push_back(*std::move(seek));
+      offer(*std::move(seek));
     }
   }
   if (scan.op != PlanOp::kAllNodesScan) return;
@@ -77,7 +81,7 @@ void AccessPaths::covering_leaves(const QueryGraph& g, const LeafChoice& scan, c
   }
   all.conflict_cost = kSharedValueConflictCost;
   all.cover = {.covering = covering};
-  out->push_back(std::move(all));
+  offer(std::move(all));
 }
 
 }  // namespace graft::cypher

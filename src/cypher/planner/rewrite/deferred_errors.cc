@@ -17,12 +17,15 @@ class EarlyPredicates {
   EarlyPredicates(const PlanNode* input, const std::vector<SlotInfo>& slots) : slots_(slots), seen_{input, nullptr} {}
 
   void visit(const PlanNode* top) {
+    const bool was_in_listing = is_in_listing_;
     for (const PlanNode* n = top; seen_.insert(n).second; n = n->left) {
+      if (n->op == PlanOp::kDistinct) is_in_listing_ = true;
       if (n->op == PlanOp::kFilter) add(n->as<PlanFilter>().predicates);
       if (n->op == PlanOp::kPathSearch) add_of_search(n->as<PlanPathSearch>());
       if (n->op == PlanOp::kNodeHashJoin) visit(n->as<PlanHashJoin>().instead);
       if (n->op != PlanOp::kSemiApply && n->op != PlanOp::kAntiSemiApply) visit(n->right);
     }
+    is_in_listing_ = was_in_listing;
   }
   const std::vector<Expr*>& found() const { return found_; }
 
@@ -39,9 +42,9 @@ class EarlyPredicates {
 
   void add(const std::vector<Expr*>& predicates) {
     for (Expr* e : predicates) {
-      if (!(e->defers_errors || may_fail(*e, slots_)) || !is_deterministic(*e) || !added_.insert(e).second) continue;
+      if (!(e->defers_errors || may_fail(*e, slots_)) || !is_deterministic(*e)) continue;
       e->defers_errors = true;
-      found_.push_back(e);
+      if (!is_in_listing_ && added_.insert(e).second) found_.push_back(e);
     }
   }
 
@@ -49,6 +52,8 @@ class EarlyPredicates {
   std::set<const PlanNode*> seen_;
   std::set<const Expr*> added_;
   std::vector<Expr*> found_;
+  // Below a Distinct, a plan only lists candidates. The final rows lack its variables, and meet the real predicates.
+  bool is_in_listing_ = false;
 };
 
 }  // namespace
