@@ -87,6 +87,7 @@ export const signIn = async (page: Page, password = '73@TuGraph', user = 'admin'
 export const type = async (page: Page, statement: string) => {
   await page.getByLabel('Cypher statement').click();
   await page.keyboard.press('ControlOrMeta+a');
+  await page.keyboard.press('Delete'); // in Firefox, inserting over a selection can leave empty lines
   await page.keyboard.insertText(statement);
 };
 export const run = async (page: Page, statement: string) => {
