@@ -26,6 +26,8 @@ enum class ErrorDetail : uint8_t {
   kDivisionByZero,
   kTemporalFormat,
   kInvalidRegex,
+  kMalformedPath,
+  kVectorDimension,
   kNeedsAutocommit,
   kNeedsUserDatabase,
   // Constraints
@@ -34,6 +36,8 @@ enum class ErrorDetail : uint8_t {
   kDuplicateValue,
   kRemainingRelationships,
   kOfConstraint,  // for the codes that indexes and constraints share
+  kEquivalentConstraint,
+  kIndexOfConstraint,
   kMissingLabel,
   kMissingEndLabel,
   kGraphShape,

@@ -128,7 +128,7 @@ bool is_stray_password(const std::vector<LexToken>& tokens, size_t i) {
     return false;
   if (is_word_among(token, {"change", "from", "on"})) return false;
   const size_t back = follows(1, {"from"}) ? 2 : follows(1, {"to"}) && follows(3, {"from"}) ? 4 : 1;
-  return follows(back, {"password"}) && follows(back + 1, {"set", "plaintext"});
+  return follows(back, {"password"}) && follows(back + 1, {"set", "plaintext", "encrypted"});
 }
 
 // Whether the text gives no password, and has no other lexical fault than malformed escapes, which a dialect may allow.

@@ -46,7 +46,7 @@ constexpr ModelListing kModelListings[] = {
      "SHOW INDEXES YIELD name, type, entityType, labelsOrTypes, properties, state, populationPercent, "
      "owningConstraint, createStatement ORDER BY name"},
     {"constraint", "Constraints",
-     "SHOW CONSTRAINTS YIELD name, type, entityType, labelsOrTypes, properties, enforcedLabel, propertyType, "
+     "SHOW ALL CONSTRAINTS YIELD name, type, entityType, labelsOrTypes, properties, enforcedLabel, propertyType, "
      "createStatement ORDER BY name"},
     {"trigger", "Triggers",
      "CALL apoc.trigger.list() YIELD name, query, selector, owner, state "

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <numeric>
 #include <ranges>
 
@@ -10,6 +11,7 @@
 #include "algorithms/communities.h"
 #include "algorithms/components.h"
 #include "algorithms/triangles.h"
+#include "cypher/functions/entities.h"
 #include "gds/native_projection.h"
 #include "gds/statement_workers.h"
 
@@ -30,6 +32,11 @@ class PluginRun {
         query_(query),
         begun_(query.monotonic()) {}
 
+  // For parameters that only tune TuGraph's own way of computing the result.
+  void accept_unused(std::initializer_list<std::string_view> names) {
+    for (const std::string_view name : names) parameters.integer(name, 0, 0, gds::Config::kMaxInteger);
+  }
+
   void read_filters() {
     label_ = name_or_all("vertex_label_filter");
     type_ = name_or_all("edge_label_filter");
@@ -37,6 +44,8 @@ class PluginRun {
 
   // Refuses the parameters that have not been read. Relationships without the property `weight` weigh 1.
   algorithms::Graph load(Orientation orientation, const std::string& weight = "") {
+    if (!parameters.text("output_file").empty())
+      gds::refuse("Graft's plugins write no `output_file`: let them write a property, and export that.");
     parameters.finish();
     gds::TypeSpec type{.name = type_, .type = type_, .orientation = orientation};
     if (!weight.empty() && !query_.view().catalog().property_key(weight))
@@ -55,6 +64,22 @@ class PluginRun {
 
   uint64_t id_of(Node node) const { return (*projection_.ids)[node]; }
   void report(std::string_view name, Value value) { result_.emplace_back(name, std::move(value)); }
+
+  // The label of a node, the name of that label's primary key, and its value as text. Each is null if there is none.
+  std::array<Value, 3> primary_key_of(Node node) const {
+    const Value labels = label_names(query_, id_of(node));
+    const graph::Catalog& catalog = query_.view().catalog();
+    for (const Value& name : labels.as_list()) {
+      const std::optional<graph::LabelId> label = catalog.label(name.as_string());
+      const graph::LabelSchema* schema = label ? catalog.schema(graph::EntityKind::kNode, *label) : nullptr;
+      if (schema == nullptr) continue;
+      const Value key = property_of(query_, Value::node(id_of(node)), schema->primary);
+      if (key.is_null()) continue;
+      return {name, Value::string(schema->primary),
+              key.type() == graph::ValueType::kString ? key : Value::string(graph::to_text(key))};
+    }
+    return {labels.list_size() == 0 ? Value() : labels.list_item(0)};
+  }
 
   // Sets the property `field` of each node to value_of(node), unless `field` is empty.
   void write(const std::string& field, const auto& value_of) {
@@ -117,6 +142,7 @@ void leiden_plugin(PluginRun& run) {
                                               .randomness = run.parameters.number("theta", 0.01, gds::kNotNegative),
                                               .seed = run.parameters.seed("random_seed")};
   const std::string field = run.parameters.text("leiden_val");
+  run.accept_unused({"threshold"});
   const algorithms::Graph graph = run.load(Orientation::kUndirected, run.parameters.text("weight"));
   const Node count =
       write_communities(run, field, algorithms::maximise_modularity(run.workers, graph, options).levels.back());
@@ -125,6 +151,7 @@ void leiden_plugin(PluginRun& run) {
 }
 
 void louvain_plugin(PluginRun& run) {
+  run.accept_unused({"active_threshold", "is_sync"});
   const algorithms::Graph graph = run.load(Orientation::kUndirected);
   run.report("modularity",
              Value::floating(algorithms::maximise_modularity(run.workers, graph, {}).modularities.back()));
@@ -145,6 +172,7 @@ double modularity_of_labels(const algorithms::Graph& graph, const std::vector<No
 
 void lpa_plugin(PluginRun& run) {
   const std::string field = run.parameters.text("lpa_value");
+  run.accept_unused({"sync_flag"});
   run.read_filters();
   const algorithms::Graph graph = run.load(Orientation::kUndirected);
   algorithms::Labels found = algorithms::propagate_labels(
@@ -163,6 +191,10 @@ void pagerank_plugin(PluginRun& run) {
           .scores;
   const auto best = static_cast<Node>(std::ranges::max_element(ranks) - ranks.begin());
   run.report("max_pr_id", ranks.empty() ? Value() : Value::integer(static_cast<int64_t>(run.id_of(best))));
+  const auto [label, key, value] = ranks.empty() ? std::array<Value, 3>() : run.primary_key_of(best);
+  run.report("max_pr_label", label);
+  run.report("max_pr_primaryfield", key);
+  run.report("max_pr_fielddata", value);
   run.report("max_pr_val", ranks.empty() ? Value() : Value::floating(ranks[best]));
   run.write(field, [&](Node v) { return Value::floating(ranks[v]); });
 }

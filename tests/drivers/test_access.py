@@ -114,6 +114,25 @@ def test_what_only_administrators_may_do(admin, bob):
     admin("REVOKE TRANSACTION MANAGEMENT ON DATABASE * FROM editor")
 
 
+def test_the_shown_commands_make_the_same_users_and_roles_elsewhere(admin, bob, tmp_path):
+    admin("CREATE OR REPLACE USER `ann.b-1` SET PASSWORD $p SET STATUS SUSPENDED SET HOME DATABASE neo4j", p=PASSWORD)
+    admin("CREATE OR REPLACE ROLE moved")
+    admin("GRANT ROLE moved TO bob, `ann.b-1`")
+    listings = [
+        "SHOW USERS AS COMMANDS YIELD * WHERE user IN ['bob', 'ann.b-1']",
+        "SHOW ROLES AS COMMANDS YIELD * WHERE role = 'moved'",
+        "SHOW ROLES WITH USERS AS COMMANDS YIELD * WHERE member IN ['bob', 'ann.b-1']",
+    ]
+    shown = [admin(listing) for listing in listings]
+    with Server.standalone(tmp_path) as other, other.wait_serving().driver() as d, d.session() as session:
+        for rows in shown:
+            for row in rows:
+                ask(session, row["command"])
+        assert [ask(session, listing) for listing in listings] == shown
+        with neo4j.GraphDatabase.driver(other.bolt_uri, auth=("bob", PASSWORD)) as moved:
+            assert moved.execute_query("SHOW CURRENT USER").records[0]["roles"] == ["editor", "moved", "PUBLIC"]
+
+
 def test_a_user_changes_the_own_password(standalone, bob):
     with bob.session(database="system") as session:
         session.run("ALTER CURRENT USER SET PASSWORD FROM $old TO $new", old=PASSWORD, new="another password").consume()

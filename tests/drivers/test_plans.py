@@ -44,6 +44,17 @@ def test_profile_shows_rows_and_hits(driver):
     assert {"EstimatedRows", "Rows", "DbHits", "Time", "Details"} <= set(seek["args"])
 
 
+def test_a_profile_arrives_although_the_client_discards_the_rows(driver):
+    def profile(runner, rows):
+        text = "PROFILE UNWIND range(1, $rows) AS i WITH i ORDER BY -i RETURN toString(i)"
+        return runner.run(text, rows=rows).consume().profile
+
+    with driver.session() as session:
+        few, many = profile(session, 5000), session.execute_read(profile, 500_000)
+    assert (few["rows"], many["rows"]) == (5000, 500_000)
+    assert 0 < few["args"]["GlobalMemory"] < many["args"]["GlobalMemory"]
+
+
 def test_notifications_have_codes_and_positions(driver):
     summary = driver.execute_query("MATCH (n:Nowhere) RETURN n").summary
     statuses = [s for s in summary.gql_status_objects if s.is_notification]

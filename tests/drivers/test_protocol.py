@@ -105,6 +105,7 @@ def test_gql_statuses(standalone):
             "CREATE CONSTRAINT named FOR (n:Gql) REQUIRE n.name IS NOT NULL",
             "CREATE CONSTRAINT typed FOR (n:Gql) REQUIRE n.name IS :: STRING",
             "CREATE INDEX by_name FOR (n:Gql) ON (n.name)",
+            "CREATE VECTOR INDEX gql_vectors FOR (n:Gql) ON n.v OPTIONS {indexConfig: {`vector.dimensions`: 3}}",
             "CREATE (:Gql {id: 1, name: 'a'})-[:TO]->()",
         ):
             bolt.run(statement)
@@ -115,6 +116,14 @@ def test_gql_statuses(standalone):
             "CREATE (:Gql {id: 2, name: 2})": "22N78",
             "MATCH (n:Gql) DELETE n": "G1001",
             "CREATE CONSTRAINT one FOR (n:Gql) REQUIRE n.id IS UNIQUE": "22N65",
+            "CREATE CONSTRAINT two FOR (n:Gql) REQUIRE n.id IS UNIQUE": "22N65",
+            "ALTER CURRENT GRAPH TYPE ADD {CONSTRAINT two FOR (n:Gql) REQUIRE n.id IS UNIQUE}": "22N65",
+            "CREATE CONSTRAINT two FOR (n:Gql) REQUIRE n.id IS KEY": "22N66",
+            "CREATE CONSTRAINT two FOR (n:Gql) REQUIRE n.name IS UNIQUE": "22N73",
+            "ALTER CURRENT GRAPH TYPE ADD {CONSTRAINT FOR (n:Gql) REQUIRE n.name IS UNIQUE}": "22N73",
+            "CREATE INDEX FOR (n:Gql) ON (n.id)": "22N74",
+            "MATCH (n) SEARCH n IN (VECTOR INDEX gql_vectors FOR [1, 2] LIMIT 1) RETURN n": "51N65",
+            "MATCH p = (:Gql)-->() RETURN p || p": "22G0Z",
             "CREATE INDEX by_name FOR (n:Gql) ON (n.name)": "22N70",
             "CREATE INDEX by_name FOR (n:Gql) ON (n.other)": "22N71",
             "DROP INDEX none": "50N10",

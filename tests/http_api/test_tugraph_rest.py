@@ -167,7 +167,9 @@ def test_a_malformed_escape_stays_text(client):
 
 def test_refresh_and_logout_end_a_token(client):
     first = client.token
-    client.token = client.call("/refresh")[1]["jwt"]
+    refreshed = client.call("/refresh")[1]
+    client.token = refreshed["jwt"]
+    assert refreshed["is_admin"] is True
     assert "token" in refusal(call(client.server, "/info", token=first, method="GET"))
     assert client.call("/logout") == (200, {"is_admin": True})
     assert "token" in refusal(client.cypher("RETURN 1"))
@@ -195,6 +197,13 @@ def test_a_change_of_the_user_through_another_member_ends_a_token(members, chang
     logs = [path for path in pathlib.Path(server.config["log_dir"]).rglob("*") if path.is_file()]
     written = "".join(path.read_text() for path in logs) + server.console() + json.dumps(server.audit_entries())
     assert user.token not in written and PASSWORD not in written
+
+
+def test_explain_returns_the_plan(client):
+    for statement in ("EXPLAIN MATCH (n:Absent) RETURN n, n.x", "EXPLAIN MATCH (n:Absent) DELETE n"):
+        answer = client.cypher(statement)[1]
+        assert (answer["header"], answer["size"]) == ([{"name": "@plan", "type": 0}], 1)
+        assert "    NodeByLabelScan [n:Absent]\n" in answer["result"][0][0]
 
 
 def test_the_plugins(client):

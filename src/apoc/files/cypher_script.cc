@@ -19,7 +19,8 @@ constexpr const char *kImportLabel = "`UNIQUE IMPORT LABEL`", *kImportKey = "`UN
 // This property keeps MERGE from joining parallel relationships.
 constexpr const char* kParallelImportKey = "`UNIQUE IMPORT ID REL`";
 constexpr uint64_t kCleanedAtOnce = 20'000;
-constexpr std::string_view kListConstraints = "SHOW CONSTRAINTS YIELD labelsOrTypes, createStatement, name, type WHERE";
+constexpr std::string_view kListConstraints =
+    "SHOW ALL CONSTRAINTS YIELD labelsOrTypes, createStatement, name, type WHERE";
 constexpr std::string_view kIsShapeRule = "type =~ '.*_(CONDITION|DEGREE|UNIQUE_PAIR|ACYCLIC)'";
 
 // A value of APOC's option cypherFormat.

@@ -158,7 +158,14 @@ bool verify_once(const std::string& hash, std::string_view password, const Execu
 }  // namespace
 
 void AccessEditor::apply(const UserSettings& settings, UserRecord* user) {
-  if (settings.password) {
+  if (settings.is_hashed) {
+    if (!graph::is_password_hash(*settings.password)) {
+      reject(
+          "An ENCRYPTED PASSWORD has to be a hash from Graft's SHOW USERS AS COMMANDS. For a user of Neo4j, set a new "
+          "password instead.");
+    }
+    user->password_hash = *settings.password;
+  } else if (settings.password) {
     if (settings.password->empty()) reject("A password cannot be empty.");
     if (settings.password->size() > kLongestPassword) reject("A password can have at most {} bytes.", kLongestPassword);
     user->password_hash = hash_once(*settings.password, context_.options());
@@ -368,6 +375,8 @@ void AccessEditor::grant(const std::vector<Privilege>& privileges, const std::st
   const bool deny = privileges.front().deny;
   require(PrivilegeAction::kAssignPrivilege, deny ? "DENY" : "GRANT");
   refuse_immutable(privileges.front());
+  if (privileges.front().action == PrivilegeAction::kShowUserCredentials)
+    require_format(context_, graph::kFormatWithShowUserCredentials, "The privilege SHOW USER CREDENTIALS");
   const std::string failure = fmt::format("Failed to {} privilege to role '{}'", deny ? "deny" : "grant", role);
   std::optional<RoleRecord> record = graph::find_role(view(), role);
   if (!record) reject("{}: Role does not exist.", failure);

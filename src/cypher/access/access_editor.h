@@ -32,6 +32,7 @@ class AccessEditor {
     std::optional<std::string_view> password;  // the client's own text, which is wiped: no copies
     std::optional<bool> change_required, suspended;
     std::optional<std::string> home_database;  // empty: the default one
+    bool is_hashed = false;                    // `password` is a hash, as SHOW USERS AS COMMANDS gives it
   };
   enum class IfThere : uint8_t { kFail, kKeep, kReplace };
 

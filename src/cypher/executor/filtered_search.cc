@@ -27,9 +27,10 @@ FilteredSearch::FilteredSearch(Executor& executor, const PlanProcedureCall& call
                  {[this] { search_and_test(); }, [this] { test_ = nullptr; }}) {}
 
 std::unique_ptr<ProcedureRows> FilteredSearch::run(OpenSearch& search, const Argument& row, const Argument& outer) {
-  scheduler_.start(plans_.turns);
-  search.allow_other_reads();
   search_ = &search;
+  const bool tests_first = plans_.expects_hits_to_pass && plans_.turns.head_start == 0;
+  scheduler_.start(tests_first ? Turns{kTesting, 2 * work_to_search(first_depth())} : plans_.turns);
+  search.allow_other_reads();
   outer_ = outer;
   start(search, row);
   const Hits hits = find();
@@ -70,14 +71,21 @@ FilteredSearch::Hits FilteredSearch::find() {
   return *std::move(passed_);
 }
 
+size_t FilteredSearch::first_depth() const {
+  const size_t k = search_->wanted();
+  return std::max(kLeastDepth, plans_.expects_hits_to_pass ? k : k + k / 2);
+}
+
+uint64_t FilteredSearch::work_to_search(size_t depth) const {
+  return kWorkToFindHit * depth + kWorkToScoreEntity * search_->entities_scanned();
+}
+
 // The cost of a search is counted beforehand, because its turn cannot end while it reads the index.
 void FilteredSearch::search_and_test() {
   passed_.reset();
   const size_t k = search_->wanted();
-  const uint64_t scanned = search_->entities_scanned();
-  const size_t first = std::max(kLeastDepth, k + k / 2);
-  for (size_t n = search_->depth_for(first); n != 0; n = search_->depth_for(kSearchRoundGrowth * n)) {
-    scheduler_.count_at_least(kTesting, kWorkToFindHit * n + kWorkToScoreEntity * scanned);
+  for (size_t n = search_->depth_for(first_depth()); n != 0; n = search_->depth_for(kSearchRoundGrowth * n)) {
+    scheduler_.count_at_least(kTesting, work_to_search(n));
     const Hits best = search_->best(n);
     Hits hits = passing(best, k);
     if (hits.size() < k && best.size() == search_->reliable_hits(n)) continue;
@@ -122,7 +130,8 @@ FilteredSearch::Hits FilteredSearch::best_listed() {
 
 FilteredSearch::Hits FilteredSearch::passing(const Hits& hits, size_t k) {
   Hits passed;
-  for (size_t at = 0, count = 2 * k; at < hits.size() && passed.size() < k; at += count, count *= 2) {
+  for (size_t at = 0, count = plans_.expects_hits_to_pass ? k : 2 * k; at < hits.size() && passed.size() < k;
+       at += count, count *= 2) {
     count = std::min({count, hits.size() - at, size_t{kBatchRows}});
     const std::span<const VectorHit> next = std::span(hits).subspan(at, count);
     test(next);

@@ -1,13 +1,13 @@
 #pragma once
 
-// Applies the WHERE inside SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits, two
+// Applies the filter of SEARCH before the limit (docs/internals/adr/0024-vector-indexes.md). For k wanted hits, two
 // methods take turns (scheduler.h):
 //
 //   1. List the entities that pass. If the listing ends, rank those entities.
 //   2. Search the whole index to a depth n a little above k, and test the hits. If k of them pass, or the index has no
 //      more, they are the answer. Otherwise search four times as deep, until the index would be slow at that depth.
 //
-// No estimate is involved, and the predicate never runs while the index is being read.
+// An estimate decides only which method begins. The predicate never runs while the index is being read.
 
 #include <memory>
 #include <optional>
@@ -41,6 +41,8 @@ class FilteredSearch {
   void add_listed(const Batch& batch);
   Hits best_listed();
 
+  size_t first_depth() const;
+  uint64_t work_to_search(size_t depth) const;
   void search_and_test();
   // The first k hits that pass, or all that do.
   Hits passing(const Hits& hits, size_t k);

@@ -134,6 +134,10 @@ class PlanExecution final : public Execution {
       const auto add_if_any = [&](const char* name, int64_t number) {
         if (number > 0) description->arguments.emplace_back(name, Value::integer(number));
       };
+      if (&node == executor.plan().root) {  // a statement never gives back what it has reserved, so this is its peak
+        const uint64_t peak = std::max<uint64_t>(memory_bytes(), executor.context().memory().used());
+        description->arguments.emplace_back("GlobalMemory", Value::integer(static_cast<int64_t>(peak)));
+      }
       add_if_any("SpilledBytes", static_cast<int64_t>(counters.spilled_bytes));
       describe_path_mechanisms(counters, description);
       describe_search_outcome(counters, description);

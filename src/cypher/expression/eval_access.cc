@@ -7,10 +7,10 @@
 
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/inner_reader.h"
-#include "cypher/expression/repeated_search.h"
 #include "cypher/expression/shared_list.h"
 #include "cypher/functions/entities.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/repeated_search.h"
 #include "cypher/functions/temporal.h"
 #include "graph/read/number_reader.h"
 #include "graph/value/date_time_word.h"

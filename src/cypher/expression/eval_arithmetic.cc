@@ -15,7 +15,7 @@ using UnaryOperation = Value (*)(const Value&);
 // The memory that the operand takes in a concatenation, which shares the parts of a list's items.
 size_t heap_length(const Value& v) {
   if (v.type() == ValueType::kList) return bytes_to_copy(v);
-  return v.type() == ValueType::kString ? v.heap_bytes() : 0;
+  return v.type() == ValueType::kString || v.type() == ValueType::kPath ? v.heap_bytes() : 0;
 }
 
 bool joins_lists(BinaryOperation operation, const Value& a, const Value& b) {

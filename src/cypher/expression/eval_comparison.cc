@@ -6,9 +6,9 @@
 
 #include "cypher/expression/evaluators.h"
 #include "cypher/expression/kernels.h"
-#include "cypher/expression/repeated_search.h"
 #include "cypher/expression/shared_list.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/repeated_search.h"
 
 namespace graft::cypher {
 

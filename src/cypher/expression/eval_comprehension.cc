@@ -5,8 +5,8 @@
 
 #include "cypher/expression/accumulator.h"
 #include "cypher/expression/evaluators.h"
-#include "cypher/expression/repeated_search.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/repeated_search.h"
 
 namespace graft::cypher {
 

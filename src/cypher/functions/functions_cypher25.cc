@@ -4,6 +4,7 @@
 
 #include "cypher/functions/function_helpers.h"
 #include "cypher/functions/operators.h"
+#include "cypher/functions/repeated_search.h"
 #include "cypher/functions/unicode.h"
 #include "cypher/runtime/distinct_values.h"
 
@@ -105,6 +106,39 @@ Value list_without_item(QueryContext& context, Arguments args) {
   return Value::list(std::move(out));
 }
 
+// Whether `item IN list` is `wanted` for one of the items: true, false or null.
+Value any_item_is(bool wanted, QueryContext& context, const Value& list, const Value& items) {
+  ListSearch search(context);
+  Value found = Value::boolean(false);
+  for (size_t i = 0, size = items.list_size(); i < size; ++i) {
+    context.tick();
+    const Value is_in = search.contains(items.list_item(i), list);
+    if (is_in.is_null()) found = Value();
+    else if (is_in.as_boolean() == wanted) return Value::boolean(true);
+  }
+  return found;
+}
+
+Value opposite_of(const Value& truth) { return truth.is_null() ? truth : Value::boolean(!truth.as_boolean()); }
+Value has_any_of(QueryContext& context, Arguments args) { return any_item_is(true, context, args[0], args[1]); }
+Value has_none_of(QueryContext& context, Arguments args) { return opposite_of(has_any_of(context, args)); }
+Value has_all_of(QueryContext& context, Arguments args) {
+  return opposite_of(any_item_is(false, context, args[0], args[1]));
+}
+
+Value zipped_lists(QueryContext& context, Arguments args) {
+  const size_t longest = std::ranges::max(args, {}, &Value::list_size).list_size();
+  List out;
+  for (size_t i = 0; i < longest; ++i) {
+    context.tick();
+    if (out.size() == out.capacity()) context.room_for(2 * out.size() * (1 + args.size()) * sizeof(Value));
+    List row;
+    for (const Value& list : args) row.push_back(i < list.list_size() ? list.list_item(i) : Value());
+    out.push_back(make_list(std::move(row)));
+  }
+  return make_list(std::move(out));
+}
+
 Value joined_strings(QueryContext& context, Arguments args) {
   std::string out;
   bool first = true;
@@ -152,6 +186,12 @@ void add_coll_namespace(FunctionTable& t) {
   t.scalar("coll.distinct(list :: LIST<ANY>) :: LIST<ANY>", "List", distinct_list, "A list without repetitions.");
   t.scalar("coll.flatten(list :: LIST<ANY>, depth = 1 :: INTEGER) :: LIST<ANY>", "List", flattened_list,
            "A list with the elements of inner lists in their place.");
+  t.scalar("coll.hasAllOf(list :: LIST<ANY>, subset :: LIST<ANY>) :: BOOLEAN", "List", has_all_of,
+           "Whether each element of the subset is in the list.");
+  t.scalar("coll.hasAnyOf(list1 :: LIST<ANY>, list2 :: LIST<ANY>) :: BOOLEAN", "List", has_any_of,
+           "Whether two lists share an element.");
+  t.scalar("coll.hasNoneOf(list1 :: LIST<ANY>, list2 :: LIST<ANY>) :: BOOLEAN", "List", has_none_of,
+           "Whether two lists share no element.");
   t.scalar("coll.indexOf(list :: LIST<ANY>, value :: ANY) :: INTEGER", "List", position_in_list,
            "The first position of a value, or -1.");
   t.scalar("coll.insert(list :: LIST<ANY>, index :: INTEGER, value :: ANY) :: LIST<ANY>", "List", list_with_item,
@@ -163,6 +203,8 @@ void add_coll_namespace(FunctionTable& t) {
   t.scalar("coll.remove(list :: LIST<ANY>, index :: INTEGER) :: LIST<ANY>", "List", list_without_item,
            "A list without the element at a position.");
   t.scalar("coll.sort(list :: LIST<ANY>) :: LIST<ANY>", "List", sorted_list, "A list in the order of ORDER BY.");
+  t.scalar("coll.zip(list1 :: LIST<ANY>, list2 :: LIST<ANY>...) :: LIST<ANY>", "List", zipped_lists,
+           "For each position, a list of the lists' elements there. A shorter list gives nulls.");
 }
 
 // The parser handles these forms itself. They are registered for SHOW FUNCTIONS, and so that a call with ordinary
@@ -222,6 +264,8 @@ void add_cypher25_functions(FunctionTable& t) {
       {"path_length", "length"},
       {"percentile_cont", "percentileCont"},
       {"percentile_disc", "percentileDisc"},
+      {"stdDev_pop", "stDevP"},
+      {"stdDev_samp", "stDev"},
       {"stdev_pop", "stDevP"},
       {"stdev_samp", "stDev"},
       {"zoned_datetime", "datetime"},

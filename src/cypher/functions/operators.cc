@@ -76,6 +76,18 @@ Value add_lists(const Value& a, const Value& b) {
       a, b, [](std::span<const Value> items, List* out) { out->insert(out->end(), items.begin(), items.end()); });
 }
 
+Value join_paths(graph::Path first, const graph::Path& second) {
+  if (first.nodes.back() != second.nodes.front()) {
+    throw_error({ErrorCode::kArgument,
+                 "Malformed path: || joins two paths only if the first ends where the second begins.",
+                 ErrorDetail::kMalformedPath});
+  }
+  WorkMeter::steps(first.nodes.size() + second.nodes.size());
+  first.nodes.insert(first.nodes.end(), second.nodes.begin() + 1, second.nodes.end());
+  first.relationships.append_range(second.relationships);
+  return Value::path(std::move(first));
+}
+
 Value in_range(const Value& item, const graph::IntegerRange& range) {
   if (item.is_null() && range.count > 0) return {};
   if (!item.is_number() || !(std::abs(item.as_number()) <= 0x1p63)) return Value::boolean(false);
@@ -242,6 +254,7 @@ Value concatenate(const Value& a, const Value& b) {
     return Value::string(std::string(a.as_string()).append(b.as_string()));
   }
   if (a.type() == ValueType::kList && b.type() == ValueType::kList) return add_lists(a, b);
+  if (a.type() == ValueType::kPath && b.type() == ValueType::kPath) return join_paths(a.as_path(), b.as_path());
   cannot("concatenate", a, b);
 }
 

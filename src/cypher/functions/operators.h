@@ -19,7 +19,7 @@ graph::Value modulo(const graph::Value& a, const graph::Value& b);
 graph::Value power(const graph::Value& a, const graph::Value& b);
 graph::Value negate(const graph::Value& a);
 graph::Value unary_plus(const graph::Value& a);
-graph::Value concatenate(const graph::Value& a, const graph::Value& b);  // ||: strings or lists only
+graph::Value concatenate(const graph::Value& a, const graph::Value& b);  // ||: strings, lists or paths
 
 graph::Value in_list(QueryContext& context, const graph::Value& item, const graph::Value& list);
 graph::Value in_items(QueryContext& context, const graph::Value& item, std::span<const graph::Value> items);

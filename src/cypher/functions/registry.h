@@ -141,6 +141,8 @@ struct FunctionInfo {
 
 // Whether a path has no node twice, for ACYCLIC. Not in the table.
 const FunctionInfo& acyclic_test();
+// A function that stands for an operator, and that no list of functions shows. Null: there is none of this name.
+const FunctionInfo* syntax_function(std::string_view name);
 
 // Filled once, and from then on only read.
 class FunctionTable {

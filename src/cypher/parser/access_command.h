@@ -39,6 +39,7 @@ struct AccessCommand : Command {
   bool tolerant = false;            // IF EXISTS, IF NOT EXISTS
   // SET clauses
   Expr *password = nullptr, *old_password = nullptr;
+  bool is_hashed = false;  // SET ENCRYPTED PASSWORD
   std::optional<bool> change_required, suspended;
   Expr* home_database = nullptr;  // an empty literal: the default one
   // GRANT, DENY, REVOKE

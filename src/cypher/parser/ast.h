@@ -350,7 +350,7 @@ struct SearchSubclause {  // SEARCH variable IN (VECTOR INDEX index FOR query WH
   Expr *index_parameter = nullptr, *query = nullptr, *where = nullptr, *analyzer = nullptr;
   Expr *skip = nullptr, *limit = nullptr;
   graph::EntityKind entity = graph::EntityKind::kNode;  // resolved
-  Slot candidate = kNoSlot;                             // resolved: `variable` inside `where`
+  Slot candidate = kNoSlot;  // resolved: `variable` inside `where`, which then also has the conditions of the MATCH
 };
 
 struct MatchClause : Clause {
@@ -463,7 +463,7 @@ struct CallProcedureClause : Clause {
   std::vector<YieldItem> yields;
   bool has_yield = false, yield_star = false;
   Expr* where = nullptr;
-  SearchSubclause* search = nullptr;  // resolved: the SEARCH that this call does, if that has a WHERE
+  SearchSubclause* search = nullptr;  // resolved: the SEARCH that this call does, if that has a filter
 };
 
 struct InTransactions {
@@ -605,7 +605,6 @@ enum class ShowKind : uint8_t {
   kRoleMembers,            // SHOW ROLES WITH USERS
   kPrivileges,             // of all roles, or of `names`
   kUserPrivileges,         // of users: `names`, or the current one
-  kPrivilegeCommands,      // ... AS COMMANDS
   kTerminateTransactions,  // TERMINATE TRANSACTIONS: the outcome for each
   kAliases,
   kDroppedDatabases,
@@ -618,7 +617,10 @@ struct ShowCommand : Command {  // SHOW or TERMINATE ... [YIELD ... [WHERE]], or
   std::string filter;        // "RANGE", "UNIQUE", "BUILT IN", "USER DEFINED", "EXECUTABLE" ...; empty: all
   std::vector<Expr*> names;  // SHOW SETTINGS 'a'; SHOW TRANSACTIONS 'id'; SHOW DATABASE name; SHOW ROLE name PRIVILEGES
   bool of_users = false;     // PRIVILEGES: the names are users'
+  bool as_commands = false;  // USERS, ROLES and PRIVILEGES
   bool as_revoke = false;    // AS REVOKE COMMANDS
+  bool with_auth = false;    // USERS WITH AUTH
+  bool lists_all = false;    // SHOW ALL ...
   bool default_database = false, home_database = false;
   // Without YIELD: the default columns
   std::vector<YieldItem> yields;

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include <absl/strings/ascii.h>
+
 #include "base/error_detail.h"
 #include "base/utf8.h"
 #include "base/work_meter.h"
@@ -359,6 +361,8 @@ class Lexer {
     if (!interpolations_.empty() && (c == '{' || c == '}')) interpolations_.back().open_braces += c == '{' ? 1 : -1;
     constexpr std::string_view kSingles = "()[]{},.;:+-*/%^=<>|&!$";
     token->value = plain_arrow_part(c);
+    // Inside a word, as in a mail address or a password without quotes, it begins no annotation.
+    if (c == '@' && (byte_ == 0 || !absl::ascii_isalnum(text_[byte_ - 1]))) return advance_by(1);
     if (!token->value.empty() || (c > 0 && c < 128 && kSingles.find(static_cast<char>(c)) != std::string_view::npos)) {
       advance();
       return;

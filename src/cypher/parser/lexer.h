@@ -23,7 +23,7 @@ enum class TokenKind : uint8_t {
   kInteger,  // decimal, 0x..., 0o...; raw holds the digits
   kFloat,
   kParameter,  // $name: value holds the name
-  kSymbol,     // raw: one of ( ) [ ] { } , . .. ; : :: + - * / % ^ = =~ <> < <= > >= | || & ! += $
+  kSymbol,     // raw: one of ( ) [ ] { } , . .. ; : :: + - * / % ^ = =~ <> < <= > >= | || & ! += $ @
                // or a typographic form of - < >, for patterns: then value holds the plain one
 };
 

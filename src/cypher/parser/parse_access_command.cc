@@ -134,29 +134,45 @@ bool Parser::user_setting(AccessCommand* out) {
     return true;
   }
   if (!word("SET")) return false;
-  const auto change_required = [&] {
-    if (!word("CHANGE")) return false;
-    out->change_required = !word("NOT");
-    expect_word("REQUIRED");
-    return true;
-  };
   if (word("STATUS")) {
     out->suspended = word("SUSPENDED");
     if (!*out->suspended) expect_word("ACTIVE");
   } else if (word("HOME")) {
     expect_word("DATABASE");
     out->home_database = database_name();
+  } else if (word("AUTH")) {
+    native_auth(out);
   } else {
-    if (is_word("ENCRYPTED")) fail("A password can only be set as it is, not ENCRYPTED", here());
-    word("PLAINTEXT");
-    expect_word("PASSWORD");
-    if (!change_required()) {
-      if (out->password != nullptr) fail("The password is set twice", here());
-      out->password = secret();
-      change_required();
-    }
+    password_setting(out);
   }
   return true;
+}
+
+// After SET AUTH: [PROVIDER] 'native' { SET PASSWORD ... }
+void Parser::native_auth(AccessCommand* out) {
+  word("PROVIDER");
+  const Position position = here();
+  if (expect_string("'native'") != "native")
+    fail("Graft stores only users of the provider 'native'. Users of a single sign-on need no CREATE USER", position);
+  expect_symbol("{");
+  do {
+    expect_word("SET");
+    password_setting(out);
+  } while (!symbol("}"));
+}
+
+void Parser::password_setting(AccessCommand* out) {
+  const bool is_hashed = word("ENCRYPTED");
+  if (!is_hashed) word("PLAINTEXT");
+  expect_word("PASSWORD");
+  if (is_hashed || !is_word("CHANGE")) {
+    if (out->password != nullptr) fail("The password is set twice", here());
+    out->password = secret();
+    out->is_hashed = is_hashed;
+  }
+  if (!word("CHANGE")) return;
+  out->change_required = !word("NOT");
+  expect_word("REQUIRED");
 }
 
 AccessCommand* Parser::grant_roles(bool revoke) {
@@ -165,6 +181,7 @@ AccessCommand* Parser::grant_roles(bool revoke) {
   ++next_;
   out->roles = name_expressions("a role");
   expect_word(revoke ? "FROM" : "TO");
+  if ((is_word("USER") || is_word("USERS")) && (is_name(1) || token(1).kind == TokenKind::kParameter)) ++next_;
   out->users = name_expressions("a user");
   return out;
 }
@@ -369,11 +386,8 @@ bool Parser::show_access(ShowCommand* out) {
   if (roles || out->of_users) {
     ++next_;
     const bool ends = is_word("YIELD") || is_word("WHERE") || is_symbol(";") || token().kind == TokenKind::kEnd;
-    if (ends || is_word("WITH")) {
-      out->show = roles ? ShowKind::kRoles : ShowKind::kUsers;
-      if (!roles || !word("WITH")) return true;
-      if (!word("USER")) expect_word("USERS");
-      out->show = ShowKind::kRoleMembers;
+    if (ends || is_word("WITH") || (is_word("AS") && is_either("COMMAND", "COMMANDS", 1))) {
+      show_users_or_roles(out);
       return true;
     }
     if (!is_either("PRIVILEGE", "PRIVILEGES", 0)) out->names = name_expressions(roles ? "a role" : "a user");
@@ -383,8 +397,23 @@ bool Parser::show_access(ShowCommand* out) {
   if (!word("AS")) return true;
   out->as_revoke = word("REVOKE");
   if (!word("COMMAND")) expect_word("COMMANDS");
-  out->show = ShowKind::kPrivilegeCommands;
+  out->as_commands = true;
   return true;
+}
+
+// After SHOW USERS or SHOW ROLES.
+void Parser::show_users_or_roles(ShowCommand* out) {
+  out->show = out->of_users ? ShowKind::kUsers : ShowKind::kRoles;
+  if (out->of_users) {
+    out->with_auth = words("WITH", "AUTH");
+  } else if (word("WITH")) {
+    if (!word("USER")) expect_word("USERS");
+    out->show = ShowKind::kRoleMembers;
+  }
+  if (!word("AS")) return;
+  needs_cypher25("AS COMMANDS");
+  if (!word("COMMAND")) expect_word("COMMANDS");
+  out->as_commands = true;
 }
 
 }  // namespace graft::cypher

@@ -360,7 +360,7 @@ Expr* Parser::case_expression() {
 Expr* Parser::named() {
   const Position position = here();
   if (token().kind == TokenKind::kIdentifier) {
-    const bool call = is_symbol("(", 1);
+    const bool is_call = is_symbol("(", 1);
     const auto literal = [&](graph::Value value) {
       ++next_;
       Expr* e = make(ExprKind::kLiteral, position);
@@ -368,9 +368,10 @@ Expr* Parser::named() {
       return e;
     };
     if (is_word("NULL")) return literal(graph::Value());
-    if (is_word("TRUE") && !call) return literal(graph::Value::boolean(true));
-    if (is_word("FALSE") && !call) return literal(graph::Value::boolean(false));
+    if (is_word("TRUE") && !is_call) return literal(graph::Value::boolean(true));
+    if (is_word("FALSE") && !is_call) return literal(graph::Value::boolean(false));
     if (is_keyword("CASE")) return case_expression();
+    if (path_constructor_starts()) return path_constructor();
     if (is_symbol("{", 1)) {
       if (is_keyword("EXISTS")) return subquery(ExprKind::kExists);
       if (is_keyword("COUNT")) return subquery(ExprKind::kCountSubquery);

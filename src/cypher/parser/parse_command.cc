@@ -300,7 +300,8 @@ void Parser::show_kind(ShowCommand* out) {
       found = true;
       if (filter == "DEFAULT") out->default_database = true;
       else if (filter == "HOME") out->home_database = true;
-      else if (filter != "ALL") out->filter += (out->filter.empty() ? "" : " ") + std::string(filter);
+      else if (filter == "ALL") out->lists_all = true;
+      else out->filter += (out->filter.empty() ? "" : " ") + std::string(filter);
       ++next_;
       break;
     }

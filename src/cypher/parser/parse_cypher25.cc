@@ -95,6 +95,35 @@ Expr* Parser::property_exists() {
               {make(ExprKind::kIsNotNull, position, {subject}), make(ExprKind::kIsNotNull, position, {property})});
 }
 
+Expr* Parser::call(std::string_view function, Position position, std::vector<Expr*> arguments) {
+  Expr* e = make(ExprKind::kFunction, position, std::move(arguments));
+  e->name = function;
+  return e;
+}
+
+// Only a comma tells PATH [a, r, b] from an item of a variable that is called `path`.
+bool Parser::path_constructor_starts() const {
+  if (!is_word("PATH") || !is_symbol("[", 1)) return false;
+  for (size_t at = next_ + 2; std::cmp_less(at, token(1).match); ++at) {
+    if (is_symbol(",", at - next_)) return true;
+    if (tokens_[at].match > 0) at = static_cast<size_t>(tokens_[at].match);
+  }
+  return false;
+}
+
+Expr* Parser::path_constructor() {
+  needs_cypher25("PATH [...]");
+  const Position position = here();
+  next_ += 2;
+  const bool bar = std::exchange(no_bar_, false);
+  Expr* path = call("path.of", position, expression_list());
+  expect_symbol("]");
+  no_bar_ = bar;
+  if (path->children.size() % 2 == 0)
+    fail("PATH [...] takes nodes and relationships in turn, and ends with a node", position);
+  return path;
+}
+
 // s'a{x}b' is 'a' || toString(x) || 'b'.
 Expr* Parser::interpolated_string() {
   needs_cypher25("An interpolated string");
@@ -108,8 +137,7 @@ Expr* Parser::interpolated_string() {
   Expr* out = text();
   for (bool more = true; more;) {
     const Position at = here();
-    Expr* value = make(ExprKind::kFunction, at, {expression()});
-    value->name = "toString";
+    Expr* value = call("toString", at, {expression()});
     more = token().kind == TokenKind::kStringMiddle;
     if (!more && token().kind != TokenKind::kStringTail) {
       expected("}");

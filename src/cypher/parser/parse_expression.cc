@@ -191,6 +191,7 @@ Expr* Parser::is_predicate(Expr* left) {
     e->type = type_expression();
     return e;
   }
+  if (Expr* test = chronological_test(left, position)) return negated ? make(ExprKind::kNot, position, {test}) : test;
   std::string form = "NFC";
   for (const char* name : {"NFC", "NFD", "NFKC", "NFKD"}) {
     if (is_word(name) && is_word("NORMALIZED", 1)) {
@@ -205,6 +206,24 @@ Expr* Parser::is_predicate(Expr* left) {
   Expr* e = make(negated ? ExprKind::kIsNotNormalized : ExprKind::kIsNormalized, position, {left});
   e->name = form;
   return e;
+}
+
+// After `left IS [NOT]`. Where they can, these tests become comparisons, which an index can serve. See
+// functions/functions_syntax.cc.
+Expr* Parser::chronological_test(Expr* left, Position position) {
+  const bool is_order = is_word("BEFORE") || is_word("AFTER");
+  if (!is_order && !(is_word("SAME") && (is_word("INSTANT", 1) || is_word("REPRESENTATION", 1)))) return nullptr;
+  const Reading preferred = language_ == LanguageVersion::kCypher25 ? Reading::kKeyword : Reading::kName;
+  if (is_order && (only_cypher5_ || choose_reading(preferred) == Reading::kName)) return nullptr;  // a label
+  needs_cypher25("IS SAME");
+  const auto compare = [&](ExprKind kind, std::string_view bound) {
+    return make(kind, position, {left, call(bound, position, {binary(kAdditive)})});
+  };
+  if (word("BEFORE")) return compare(ExprKind::kLess, "instant.first");
+  if (word("AFTER")) return compare(ExprKind::kGreater, "instant.last");
+  if (words("SAME", "REPRESENTATION")) return compare(ExprKind::kEqual, "instant.orNaN");
+  next_ += 2;
+  return call("instant.same", position, {left, binary(kAdditive)});
 }
 
 Expr* Parser::negative_number() {

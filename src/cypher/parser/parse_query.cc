@@ -17,6 +17,7 @@ Statement Parser::statement() {
     out.mode = QueryMode::kProfile;
   }
   query_options();
+  annotations();
   out.text = text_;
   out.language = language_;
   out.only_cypher5 = only_cypher5_;
@@ -65,9 +66,11 @@ void Parser::query_option() {
 }
 
 Clause* Parser::clause() {
+  const bool is_annotated = annotations();
   const Position position = here();
   Clause* c = read_or_call();
   if (c) c->position = position;
+  else if (is_annotated) unexpected();
   return c;
 }
 
@@ -116,6 +119,7 @@ Clause* Parser::read_or_call() {
 MatchClause* Parser::match_clause(bool optional) {
   MatchClause* match = arena_->make<MatchClause>();
   match->optional = optional;
+  const size_t before = work_done();
   match_mode(match);
   match->patterns = pattern_list();
   while (is_word("USING")) {
@@ -129,6 +133,7 @@ MatchClause* Parser::match_clause(bool optional) {
   match->search = search_subclause();
   if (word("WHERE")) match->where = expression();
   if (match->search == nullptr) match->search = search_subclause();
+  if (match->search != nullptr) repeat(2 * (work_done() - before));  // as the two plans of the search's filter
   return match;
 }
 

@@ -129,6 +129,14 @@ class Parser {
   Expr* label_test(Expr* subject, bool negated, Position position);
   Expr* property_exists();
   Expr* interpolated_string();
+  bool path_constructor_starts() const;
+  Expr* path_constructor();
+  Expr* call(std::string_view function, Position position, std::vector<Expr*> arguments);
+
+  // ---- Annotations (parse_annotation.cc)
+  bool annotations();  // false: none starts here
+  void named_annotation_values();
+  void annotation_value();
 
   // ---- SEARCH (parse_search.cc)
   SearchSubclause* search_subclause();  // null: none starts here
@@ -166,6 +174,7 @@ class Parser {
   Expr* comparison_chain(Expr* left);
   Expr* postfix_predicate(Expr* left, bool* matched);  // IS NULL, IS :: T ...
   Expr* is_predicate(Expr* left);
+  Expr* chronological_test(Expr* left, Position position);  // null: none starts here
   Expr* unary();
   Expr* postfix();
   Expr* postfix_on(Expr* subject);
@@ -267,6 +276,8 @@ class Parser {
   AccessCommand* change_own_password();
   void user_settings(AccessCommand* out);
   bool user_setting(AccessCommand* out);
+  void native_auth(AccessCommand* out);
+  void password_setting(AccessCommand* out);
   Expr* secret();
   AccessCommand* grant_roles(bool revoke);
   AccessCommand* privilege_command(bool deny, bool revoke);
@@ -277,6 +288,7 @@ class Parser {
   std::vector<std::string> name_or_star_list(const char* what);
   graph::PrivilegeAction privilege_scope(const graph::PrivilegeInfo& info, std::vector<Expr*>* databases);
   bool show_access(ShowCommand* out);  // false: it is another SHOW
+  void show_users_or_roles(ShowCommand* out);
   Expr* name_expression(const char* what);
   std::vector<Expr*> name_expressions(const char* what);
 

@@ -24,6 +24,27 @@ std::string sql_advice(const SqlPhrase& phrase) {
   return std::string(phrase.words) + " is SQL. " + std::string(phrase.advice);
 }
 
+// A part of Neo4j that Graft does not have.
+struct MissingFeature {
+  std::vector<std::string_view> phrases;
+  std::string_view prefix;  // of its functions and procedures
+  std::string_view advice;
+};
+
+const std::vector<MissingFeature>& missing_features() {
+  static const std::vector<MissingFeature> kFeatures = {
+      {{"AUTH RULE", "AUTH RULES"},
+       "abac.",
+       "Graft has no AUTH RULE. Grant roles to users, or map the groups of a single sign-on to roles."},
+      {{"WITH SECRET", "READ SECRET", "READ SECRETS", "WRITE SECRETS", "SHOW SECRETS", "SECRETS MANAGEMENT"},
+       "secret",
+       "Graft stores no secrets. Pass such a value as a parameter, and load a protected file by a signed URL."},
+      {{"debugSession"},
+       "debug.",
+       "Graft has no Cypher debugger. PROFILE shows the rows and the work of each operator."}};
+  return kFeatures;
+}
+
 // The tokens around the one at which the parser has failed.
 class FailedPlace {
  public:
@@ -37,9 +58,13 @@ class FailedPlace {
   }
 
   std::string advice() const {
+    for (const MissingFeature& feature : missing_features()) {
+      if (std::ranges::any_of(feature.phrases, [&](std::string_view phrase) { return has(phrase); }))
+        return std::string(feature.advice);
+    }
     const SqlPhrase* longest = nullptr;
     for (const SqlPhrase& phrase : sql_phrases()) {
-      if (has(phrase) && (longest == nullptr || phrase.words.size() > longest->words.size())) longest = &phrase;
+      if (has(phrase.words) && (longest == nullptr || phrase.words.size() > longest->words.size())) longest = &phrase;
     }
     return longest != nullptr ? sql_advice(*longest) : beginners_advice();
   }
@@ -52,9 +77,9 @@ class FailedPlace {
 
   // The parser takes the last word of a phrase such as DELETE FROM for a variable, and so fails only behind the phrase.
   // A call such as CAST fails in its arguments.
-  bool has(const SqlPhrase& phrase) const {
+  bool has(std::string_view phrase) const {
     std::vector<std::string_view> words;
-    for (const auto word : std::views::split(phrase.words, ' ')) words.emplace_back(word.begin(), word.end());
+    for (const auto word : std::views::split(phrase, ' ')) words.emplace_back(word.begin(), word.end());
     const auto begins_at = [&](size_t at) {
       return std::ranges::all_of(words, [&](std::string_view word) { return is(at++, word); });
     };
@@ -93,6 +118,14 @@ std::string hint_for_parse_error(std::span<const LexToken> tokens, size_t failed
 std::string hint_for_unknown_function(std::string_view name) {
   for (const SqlPhrase& phrase : sql_phrases()) {
     if (equal_ignoring_case(phrase.words, name)) return hint_line(sql_advice(phrase));
+  }
+  return "";
+}
+
+std::string hint_for_missing_feature(std::string_view name) {
+  for (const MissingFeature& feature : missing_features()) {
+    if (equal_ignoring_case(name.substr(0, feature.prefix.size()), feature.prefix))
+      return hint_line(std::string(feature.advice));
   }
   return "";
 }

@@ -22,5 +22,7 @@ std::span<const SqlPhrase> sql_phrases();
 // line by its first word, "Hint:".
 std::string hint_for_parse_error(std::span<const LexToken> tokens, size_t failed_offset);  // offset in code points
 std::string hint_for_unknown_function(std::string_view name);
+// For an unknown function or procedure that belongs to a part of Neo4j that Graft does not have.
+std::string hint_for_missing_feature(std::string_view name);
 
 }  // namespace graft::cypher

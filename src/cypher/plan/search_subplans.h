@@ -1,6 +1,6 @@
 #pragma once
 
-// The WHERE inside SEARCH, as two ordinary plans that executor/filtered_search.h runs in turns. Each hangs in a
+// The filter of SEARCH, as two ordinary plans that executor/filtered_search.h runs in turns. Each hangs in a
 // COLLECT expression, so that all passes of the planner see it as they see any subquery.
 //
 // In both plans an entity passes if the predicate fails on it with an error. Only the final hits are rechecked, so it
@@ -27,7 +27,8 @@ struct SearchSubplans {
   std::vector<std::string> labels;
   Slot labels_slot = kNoSlot;
 
-  Turns turns;  // the listing is method 0
+  Turns turns;                        // the listing is method 0
+  bool expects_hits_to_pass = false;  // then the listing waits for the first round of tests
 };
 
 }  // namespace graft::cypher

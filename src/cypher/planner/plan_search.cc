@@ -1,4 +1,4 @@
-// Plans the WHERE inside SEARCH twice: as a listing of the entities that pass, and as a test of given hits.
+// Plans the filter of SEARCH twice: as a listing of the entities that pass, and as a test of given hits.
 
 #include <algorithm>
 #include <array>
@@ -9,6 +9,7 @@
 #include "cypher/plan/expression_traits.h"
 #include "cypher/plan/failure.h"
 #include "cypher/plan/search_subplans.h"
+#include "cypher/planner/join_order/query_graph.h"
 #include "cypher/planner/plan_builder.h"
 #include "cypher/planner/rewrite/deferred_errors.h"
 #include "cypher/planner/rewrite/merge_matches.h"
@@ -27,6 +28,16 @@ std::vector<std::string> searched_labels(const SearchSubclause& search, const gr
     found = index;
   }
   return found == nullptr ? std::vector<std::string>() : labels_of(*found, catalog);
+}
+
+// Whether the condition only tests for labels or types that every entity of the index passes.
+bool holds_for_index(const Expr* condition, Slot candidate, const std::vector<std::string>& labels) {
+  if (labels.empty() || condition->kind != ExprKind::kHasLabels) return false;
+  const Expr* subject = condition->children[0];
+  std::vector<std::string> accepted;
+  return subject->kind == ExprKind::kVariable && subject->slot == candidate &&
+         plain_alternatives(condition->labels, &accepted) &&
+         std::ranges::all_of(labels, [&](const std::string& label) { return std::ranges::contains(accepted, label); });
 }
 
 LabelExpr* listed_labels(const SearchSubplans& plans, Arena* arena) {
@@ -103,15 +114,21 @@ void PlanBuilder::draw_search_operands(const SearchSubclause& search, PlanStream
   }
 }
 
-const SearchSubplans* PlanBuilder::search_subplans(const SearchSubclause& search, PlanStream* s) {
+// Returns null if the filter excludes nothing.
+const SearchSubplans* PlanBuilder::search_subplans(const SearchSubclause& analysed, PlanStream* s) {
+  const std::vector<std::string> labels = searched_labels(analysed, draft_.catalog());
+  std::vector<Expr*> conditions;
+  split_conjunction(analysed.where, &conditions);
+  std::erase_if(conditions, [&](const Expr* e) { return holds_for_index(e, analysed.candidate, labels); });
+  if (conditions.empty()) return nullptr;
+  SearchSubclause search = analysed;
+  search.where = conjunction_of(std::move(conditions), draft_.arena());
   draw_search_operands(search, s);
   auto* plans = draft_.node<SearchSubplans>();
   plans->candidate = search.candidate;
   plans->hits = draft_.new_slot(SlotKind::kValue);
-  plans->labels = searched_labels(search, draft_.catalog());
+  plans->labels = labels;
   if (plans->labels.empty()) plans->labels_slot = draft_.new_slot(SlotKind::kValue);
-  if (const uint32_t shake = match_.options().shake; shake != 0)
-    plans->turns = std::array<Turns, 3>{{{1, 1 << 30}, {1, 2000, 1}, {0, 1 << 30}}}[shake % 3];
   const PlanStream outer{.bound = slots_of(search.where, s->bound), .runs = s->runs * s->rows, .outer = s->top};
   plans->row_slots.assign(outer.bound.begin(), outer.bound.end());
 
@@ -124,6 +141,8 @@ const SearchSubplans* PlanBuilder::search_subplans(const SearchSubclause& search
   split_conjunction(copy_tree(*search.where, draft_.arena()), &listed);
   search_test(tested, outer, plans);
   search_listing(search, std::move(listed), tested, outer, plans);
+  if (const uint32_t shake = match_.options().shake; shake != 0)
+    plans->turns = std::array<Turns, 3>{{{1, 1 << 30}, {1, 2000, 1}, {0, 1 << 30}}}[shake % 3];
   few_rows_wanted_ = few;
   page_rows_ = page_rows;
   following_clauses_ = following;
@@ -165,6 +184,12 @@ void PlanBuilder::search_listing(const SearchSubclause& search, std::vector<Expr
   conjuncts.push_back(match->where);
   match->where = conjunction_of(std::move(conjuncts), draft_.arena());
   match_.match(*match, &inner);
+  constexpr double kNearlyAll = 0.9;
+  if (search.entity == graph::EntityKind::kNode && !plans->labels.empty()) {
+    double indexed = 0;
+    for (const std::string& label : plans->labels) indexed += estimates_.nodes_with({label});
+    plans->expects_hits_to_pass = inner.rows >= kNearlyAll * indexed;
+  }
   defer_all_errors(inner.top, draft_.plan().slots);
   if (match->patterns.size() > 1) {
     auto* distinct = draft_.node<PlanDistinct>();

@@ -52,6 +52,7 @@ std::string ProcedureRegistry::explain_unknown(const UnknownName& unknown) const
   for (const Library& library : libraries_) {
     if (text.empty() && library.explain_unknown != nullptr) text = library.explain_unknown(unknown, *this);
   }
+  if (text.empty()) text = hint_for_missing_feature(unknown.name);
   if (text.empty() && unknown.called_as == CalledAs::kFunction) return hint_for_unknown_function(unknown.name);
   return text;
 }

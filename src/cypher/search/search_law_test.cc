@@ -1,6 +1,6 @@
-// The law of search: whatever the WHERE inside SEARCH is, k hits come whenever k entities pass, each once, in order and
-// with its exact score. Only a walk of the derived vector index may miss a better hit. The law of reads
-// (tests/generator) covers concurrent writers.
+// The law of search: whatever the filter of SEARCH is, and wherever it stands in the MATCH, k hits come whenever k
+// entities pass, each once, in order and with its exact score. Only a walk of the derived vector index may miss a
+// better hit. The law of reads (tests/generator) covers concurrent writers.
 
 #include <gtest/gtest.h>
 
@@ -21,8 +21,12 @@ namespace graft::cypher {
 namespace {
 
 struct RandomSearch {
+  enum Place : uint8_t { kInsideSearch, kInWhere, kInElement, kPlaces };
+
   bool nodes = true, fulltext = false;
-  bool may_fail = false;  // the predicate also divides by c.z
+  Place place = kInsideSearch;
+  bool has_neighbour = false;  // the pattern also demands a document with an even id
+  bool may_fail = false;       // the predicate also divides by c.z
   std::string index, query, predicate;
   size_t skip = 0, limit = 0;
 
@@ -30,11 +34,16 @@ struct RandomSearch {
   static constexpr const char* kRows = "MATCH (u:User) WHERE u.id < 2 WITH u, u.id + 1 AS one ";
 
   std::string text() const {
+    const auto where_at = [&](Place at) {
+      return at == place ? fmt::format("WHERE ({}){}", predicate, may_fail ? " AND 1 / c.z > 0" : "") : "";
+    };
+    const std::string doc = has_neighbour ? "(doc:Doc WHERE doc.id % 2 = 0)" : "()", own = where_at(kInElement);
+    const std::string pattern = nodes ? fmt::format("{}(c {})", has_neighbour ? doc + "-[:R]->" : "", own)
+                                      : fmt::format("{}-[c {}]->()", doc, own);
     return fmt::format(
-        "PROFILE {} MATCH {} SEARCH c IN ({} INDEX {} FOR {} WHERE ({}){} SKIP {} LIMIT {}) SCORE AS s "
-        "RETURN u.id, id(c), s",
-        kRows, nodes ? "(c)" : "()-[c]->()", fulltext ? "FULLTEXT" : "VECTOR", index, query, predicate,
-        may_fail ? " AND 1 / c.z > 0" : "", skip, limit);
+        "PROFILE {} MATCH {} SEARCH c IN ({} INDEX {} FOR {} {} SKIP {} LIMIT {}) SCORE AS s {} RETURN u.id, id(c), s",
+        kRows, pattern, fulltext ? "FULLTEXT" : "VECTOR", index, query, where_at(kInsideSearch), skip, limit,
+        where_at(kInWhere));
   }
 
   // Evaluates the predicate as a value on every entity, so that no index can serve it.
@@ -45,10 +54,12 @@ struct RandomSearch {
                                                  query, nodes ? "node" : "relationship")
                                    : fmt::format("MATCH {} WITH *, vector.similarity.euclidean(c.v, {}) AS s",
                                                  nodes ? "(c:A|B)" : "()-[c:R]->()", query);
+    const char* const neighbour =
+        nodes ? " AND EXISTS { (doc:Doc)-[:R]->(c) WHERE doc.id % 2 = 0 }" : " AND startNode(c).id % 2 = 0";
     return fmt::format(
-        "{} {} WITH u, c, s, collect(({}){}) AS passes WHERE s IS NOT NULL AND passes = [true] "
+        "{} {} WITH u, c, s, collect(({}){}{}) AS passes WHERE s IS NOT NULL AND passes = [true] "
         "RETURN u.id, id(c), s, c.z = 0 ORDER BY s DESC, id(c)",
-        kRows, scored, predicate, may_fail ? " AND c.z >= 0" : "");
+        kRows, scored, predicate, may_fail ? " AND c.z >= 0" : "", has_neighbour ? neighbour : "");
   }
 };
 
@@ -147,6 +158,10 @@ class SearchLaw : public ::testing::Test {
     if (below(5) == 0) s.index = "$" + s.index;
     s.query = s.fulltext ? one_of({"'w1'", "'w0 w7 w250'", "'w1 AND w2'", "'w1* -w2'", "'w299'"}) : vector();
     s.predicate = predicate(s.nodes, 2);
+    s.place = static_cast<RandomSearch::Place>(below(RandomSearch::kPlaces));
+    s.has_neighbour = below(4) == 0;
+    // A predicate that fails inside a longer pattern lets its entity pass, whatever the rest of the pattern says.
+    s.may_fail = s.may_fail && !(s.has_neighbour && s.place == RandomSearch::kInElement);
     s.skip = below(4) == 0 ? below(4) : 0;
     s.limit = below(8) == 0 ? 200 : 1 + below(6);
     return s;

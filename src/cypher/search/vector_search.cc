@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/error_detail.h"
 #include "cypher/functions/vector_score.h"
 #include "cypher/search/derived_index.h"
 #include "cypher/search/unindexed.h"
@@ -140,9 +141,10 @@ std::vector<float> query_vector(const graph::Value& value, const graph::IndexDef
   const graph::Value list = graph::vector_as_list(value);
   if (list.type() != graph::ValueType::kList) throw_type("List<Float>", value);
   if (options.dimensions != 0 && list.list_size() != options.dimensions) {
-    throw_error(ErrorCode::kArgument, "Index query vector has " + std::to_string(list.list_size()) +
-                                          " dimensions, but indexed vectors have " +
-                                          std::to_string(options.dimensions) + ".");
+    throw_error({ErrorCode::kArgument,
+                 "Index query vector has " + std::to_string(list.list_size()) +
+                     " dimensions, but indexed vectors have " + std::to_string(options.dimensions) + ".",
+                 ErrorDetail::kVectorDimension});
   }
   std::optional<std::vector<float>> vector = graph::vector_of(list, options);
   if (!vector) {

@@ -346,13 +346,15 @@ Type Analyzer::arithmetic(Expr* e, const Scope& scope, const Context& context) {
   if (e->kind == ExprKind::kMultiply || e->kind == ExprKind::kDivide) allowed |= kDurationMask;
   if (e->kind == ExprKind::kAdd)
     allowed |= kTemporal | kStringMask | kListMask | (only_cypher5_ ? TypeMask{0} : TypeMask{kMapMask});
-  if (e->kind == ExprKind::kConcat) allowed = kStringMask | kListMask | kBytesMask;
+  if (e->kind == ExprKind::kConcat)
+    allowed = kStringMask | kListMask | kBytesMask | (only_cypher5_ ? TypeMask{0} : TypeMask{kPathMask});
   std::vector<Type> types;
   for (Expr* child : e->children) types.push_back(expression(child, scope, context.value()));
   const bool with_list = e->kind == ExprKind::kAdd &&
                          std::any_of(types.begin(), types.end(), [](const Type& t) { return t.mask & kListMask; });
   for (size_t i = 0; i < types.size() && !with_list; ++i) require(types[i], allowed, e->children[i]);
-  if (e->kind == ExprKind::kConcat && (types[0].mask == kListMask || types[0].mask == kStringMask))
+  if (e->kind == ExprKind::kConcat &&
+      (types[0].mask == kListMask || types[0].mask == kStringMask || types[0].mask == kPathMask))
     require(types[1], types[0].mask, e->children[1]);
   if (types.size() == 2 && !with_list && e->kind != ExprKind::kConcat)
     require(types[1], partners(e->kind, types[0].mask), e->children[1]);
@@ -424,6 +426,7 @@ bool Analyzer::import_function(Expr* e, const Scope& scope) {
 Type Analyzer::function(Expr* e, const Scope& scope, const Context& context) {
   if (import_function(e, scope)) return e->kind == ExprKind::kVariable ? scope.find(e->name)->second.type : Type{};
   e->function = procedures_.find_function(e->name);
+  if (!e->function) e->function = syntax_function(e->name);
   if (!e->function) {
     std::vector<std::string> known;
     for (const FunctionInfo* function : procedures_.functions()) known.push_back(function->name);

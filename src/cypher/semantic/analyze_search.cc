@@ -1,14 +1,16 @@
 // SEARCH becomes a call of an internal procedure (procedures/search_clause.h) in front of its MATCH:
 //
-//   MATCH (n:A) SEARCH n IN (VECTOR INDEX i FOR v WHERE n.k > x LIMIT 5) SCORE AS s WHERE p
-//   CALL search('i', v, 5) YIELD entity AS n, score AS s MATCH (n:A) WHERE p
+//   MATCH (n)-->(m) SEARCH n IN (VECTOR INDEX i FOR v WHERE n.k > x LIMIT 5) SCORE AS s WHERE m.k = 1 AND s > 0.5
+//   CALL search('i', v, 5) YIELD entity AS n, score AS s MATCH (n)-->(m) WHERE m.k = 1 AND s > 0.5
 //
-// The call keeps the inner WHERE for the planner (planner/plan_search.cc).
-// If n is bound already, the call keeps the hit that equals it. OPTIONAL MATCH puts both into OPTIONAL CALL (*) { }.
+// The call keeps a filter for the planner (planner/plan_search.cc). It consists of the inner WHERE and of what the
+// MATCH demands of a hit, here `n.k > x AND EXISTS { (n)-->(m) WHERE m.k = 1 }`. If n is bound already, the call keeps
+// the hit that equals it. OPTIONAL MATCH puts both into OPTIONAL CALL (*) { }.
 
 #include <algorithm>
 
 #include "cypher/expression/mentions.h"
+#include "cypher/parser/copy_tree.h"
 #include "cypher/procedures/search_clause.h"
 #include "cypher/semantic/analyzer_impl.h"
 
@@ -46,6 +48,46 @@ std::vector<std::string> entity_names_in(const Expr* predicate, const std::vecto
   return names;
 }
 
+void add_conjuncts_of(Expr* e, std::vector<Expr*>* conjuncts) {
+  if (e == nullptr) return;
+  if (e->kind != ExprKind::kAnd) return conjuncts->push_back(e);
+  for (Expr* child : e->children) add_conjuncts_of(child, conjuncts);
+}
+
+Query* query_with(std::vector<Clause*> clauses, Arena* arena) {
+  auto* query = arena->make<Query>();
+  query->position = clauses[0]->position;
+  query->parts = {arena->make<SingleQuery>()};
+  query->parts[0]->clauses = std::move(clauses);
+  return query;
+}
+
+MatchClause* copy_of_pattern_and_where(MatchClause match, Arena* arena) {
+  match.optional = false;
+  match.hints.clear();
+  match.search = nullptr;
+  SingleQuery query;
+  query.clauses = {&match};
+  return &copy_tree(query, arena)->clauses[0]->as<MatchClause>();
+}
+
+// Whether the pattern is (n) or ()-[r]-() with any conditions on the searched entity, and none on others.
+bool has_only_searched_entity(const MatchClause& match, const SlotSet& others) {
+  const graph::EntityKind entity = match.search->entity;
+  const PathPattern& path = *match.patterns[0];
+  if (match.patterns.size() > 1 || path.where != nullptr || path.selector != PathSelector::kNone) return false;
+  if (path.slot != kNoSlot) return false;
+  if (entity == graph::EntityKind::kNode) return path.parts.size() == 1;
+  const auto is_any_node = [](const NodePattern* n) {
+    return !n->bound && n->labels == nullptr && n->properties == nullptr && n->where == nullptr;
+  };
+  if (path.parts.size() != 3 || !is_any_node(path.parts[0]->node) || !is_any_node(path.parts[2]->node)) return false;
+  const RelationshipPattern& r = *path.parts[1]->relationship;
+  const bool has_fixed_type = r.types == nullptr || r.types->kind == LabelExprKind::kName;
+  return path.parts[0]->node->slot != path.parts[2]->node->slot && (has_fixed_type || others.empty()) &&
+         slots_of(r.properties, others).empty() && slots_of(r.where, others).empty();
+}
+
 }  // namespace
 
 Expr* Analyzer::constant(graph::Value value, Position position) {
@@ -54,12 +96,84 @@ Expr* Analyzer::constant(graph::Value value, Position position) {
   return e;
 }
 
-// The predicate sees the candidate and the variables of earlier clauses.
-void Analyzer::search_predicate(SearchSubclause* search, Scope scope) {
+Expr* Analyzer::conjunction(std::vector<Expr*> conjuncts, Position position) {
+  if (conjuncts.size() < 2) return conjuncts.empty() ? nullptr : conjuncts[0];
+  return make(ExprKind::kAnd, position, std::move(conjuncts));
+}
+
+// The labels, properties and WHERE of a node or relationship in a pattern, as predicates on its variable.
+std::vector<Expr*> Analyzer::conditions_of(const PatternPart& element, const std::string& variable, Position position) {
+  const NodePattern* node = element.node;
+  LabelExpr* labels = node != nullptr ? node->labels : element.relationship->types;
+  const Expr* properties = node != nullptr ? node->properties : element.relationship->properties;
+  const auto entity = [&] {
+    Expr* e = make(ExprKind::kVariable, position);
+    e->name = variable;
+    return e;
+  };
+  std::vector<Expr*> conditions;
+  if (labels != nullptr) conditions.emplace_back(make(ExprKind::kHasLabels, position, {entity()}))->labels = labels;
+  for (size_t i = 0; properties != nullptr && i < properties->names.size(); ++i) {
+    Expr* property = make(ExprKind::kProperty, position, {entity()});
+    property->name = properties->names[i];
+    conditions.push_back(make(ExprKind::kEqual, position, {property, properties->children[i]}));
+  }
+  add_conjuncts_of(node != nullptr ? node->where : element.relationship->where, &conditions);
+  return conditions;
+}
+
+// The predicates, not yet analysed, that an entity has to pass for the MATCH to have a row with it. `written` is a copy
+// of the clause from before its analysis. Conditions on the score, and random ones, are left to the hits.
+std::vector<Expr*> Analyzer::conditions_on_hit(const MatchClause& analysed, MatchClause* written, const SlotSet& others,
+                                               Slot score) {
+  const SearchSubclause& search = *analysed.search;
+  MatchClause only_patterns;
+  only_patterns.patterns = analysed.patterns;
+  SlotSet read_by_patterns;
+  for (const PathPattern* path : analysed.patterns) collect_slots(path, &read_by_patterns);
+  if (read_by_patterns.contains(score) || has_volatile_call(&only_patterns)) {
+    fail(
+        "The pattern applies before SEARCH, so it can use neither the score nor a random value: move that condition "
+        "into the WHERE of the MATCH",
+        analysed.patterns[0]->position);
+  }
+
+  std::vector<Expr*> conjuncts, copies, on_hit, on_others;
+  add_conjuncts_of(analysed.where, &conjuncts);
+  add_conjuncts_of(written->where, &copies);
+  GRAFT_CHECK(conjuncts.size() == copies.size());
+  for (size_t i = 0; i < conjuncts.size(); ++i) {
+    if (!slots_of(conjuncts[i], {score}).empty() || has_volatile_call(conjuncts[i])) continue;
+    (slots_of(conjuncts[i], others).empty() ? on_hit : on_others).push_back(copies[i]);
+  }
+  if (on_others.empty() && has_only_searched_entity(analysed, others)) {
+    const PatternPart& element = *written->patterns[0]->parts[search.entity == graph::EntityKind::kNode ? 0 : 1];
+    on_hit.insert_range(on_hit.begin(), conditions_of(element, search.variable, search.position));
+    return on_hit;
+  }
+  written->where = conjunction(std::move(on_others), search.position);
+  Expr* exists = make(ExprKind::kExists, written->position);
+  exists->query = query_with({written}, arena_);
+  on_hit.push_back(exists);
+  return on_hit;
+}
+
+// The filter sees the candidate and the variables of earlier clauses.
+void Analyzer::search_filter(SearchSubclause* search, std::vector<Expr*> of_match, Scope scope,
+                             const Scope& of_clause) {
   const bool nodes = search->entity == graph::EntityKind::kNode;
   search->candidate = new_slot(search->variable, nodes ? SlotKind::kNode : SlotKind::kRelationship);
   declare(&scope, search->variable, search->candidate, type_of(nodes ? kNodeMask : kRelationshipMask),
           search->position);
+  for (Expr* condition : of_match) predicate(condition, scope, "WHERE");
+  if (search->where != nullptr) {
+    inner_search_predicate(search, scope, of_clause);
+    of_match.push_back(search->where);
+  }
+  search->where = conjunction(std::move(of_match), search->position);
+}
+
+void Analyzer::inner_search_predicate(SearchSubclause* search, const Scope& scope, const Scope& of_clause) {
   // The filters `n.flag` and `NOT n.flag` are comparisons, which values of other types do not pass.
   for (std::vector<Expr**> parts = {&search->where}; !parts.empty();) {
     Expr*& part = *parts.back();
@@ -72,6 +186,13 @@ void Analyzer::search_predicate(SearchSubclause* search, Scope scope) {
     }
   }
   predicate(search->where, scope, "SEARCH");
+  // A pattern in the predicate would take such a name for a new variable, and so match any user instead of the one.
+  for (const std::string& name : entity_names_in(search->where, out_.slots)) {
+    if (scope.contains(name) || !of_clause.contains(name)) continue;
+    fail("The WHERE inside SEARCH cannot use `" + name +
+             "` of the same MATCH: move the condition into the WHERE of the MATCH, or choose another name",
+         search->where->position);
+  }
 }
 
 // outer: without the variable of SEARCH.
@@ -106,10 +227,7 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   const bool bound = outer.erase(search.variable) != 0;
   CallProcedureClause* call = search_call(search, nodes, outer);
   c->search->entity = *entity;
-  if (search.where != nullptr) {
-    search_predicate(c->search, outer);
-    call->search = c->search;
-  }
+  MatchClause* written = copy_of_pattern_and_where(*c, arena_);
   const Slot hit = new_slot(bound ? "" : search.variable), score = new_slot(search.score);
   call->yields = {{"entity", search.variable, position, hit}, {"score", search.score, position, score}};
   if (bound) {
@@ -121,13 +239,12 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   }
   if (!search.score.empty()) declare(&chain->scope, search.score, score, type_of(kFloatMask), search.score_position);
   match(c, &chain->scope);
-  // A pattern in the predicate would take such a name for a new variable, and so match any user instead of the one.
-  for (const std::string& name : entity_names_in(search.where, out_.slots)) {
-    if (name == search.variable || before.contains(name) || !chain->scope.contains(name)) continue;
-    fail("The WHERE inside SEARCH cannot use `" + name + "` of the same MATCH, because the search comes first: bind `" +
-             name + "` in an earlier MATCH, or choose another name",
-         search.where->position);
+  SlotSet others;
+  for (const auto& [name, variable] : chain->scope) {
+    if (!before.contains(name) && variable.slot != hit && variable.slot != score) others.insert(variable.slot);
   }
+  search_filter(c->search, conditions_on_hit(*c, written, others, score), outer, chain->scope);
+  if (search.where != nullptr) call->search = c->search;
   if (!std::exchange(c->optional, false)) {
     chain->clauses.insert(chain->clauses.end(), {call, c});
     return;
@@ -143,9 +260,7 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   auto* subquery = arena_->make<CallSubqueryClause>();
   subquery->position = result->position = c->position;
   subquery->optional = subquery->has_scope = true;
-  subquery->query = arena_->make<Query>();
-  subquery->query->parts = {arena_->make<SingleQuery>()};
-  subquery->query->parts[0]->clauses = {call, c, result};
+  subquery->query = query_with({call, c, result}, arena_);
   union_columns(subquery->query);
   chain->clauses.push_back(subquery);
 }

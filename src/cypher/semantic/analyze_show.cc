@@ -3,9 +3,15 @@
 #include "base/error_detail.h"
 #include "cypher/semantic/analyzer_impl.h"
 #include "cypher/semantic/command_effects.h"
-#include "cypher/semantic/show_columns.h"
 
 namespace graft::cypher {
+namespace {
+
+struct ShowColumn {
+  std::string name;
+  bool by_default;              // shown without YIELD
+  bool is_of_cypher25 = false;  // Cypher 5 shows it only if YIELD names it
+};
 
 const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   static const std::vector<ShowColumn> kIndexes = {{"id", true},
@@ -147,7 +153,6 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   static const std::vector<ShowColumn> kUserPrivileges = {{"access", true},    {"action", true},  {"resource", true},
                                                           {"graph", true},     {"segment", true}, {"role", true},
                                                           {"immutable", true}, {"user", true}};
-  static const std::vector<ShowColumn> kPrivilegeCommands = {{"command", true}, {"immutable", false}};
   static const std::vector<ShowColumn> kAliases = {{"name", true},     {"composite", true},  {"database", true},
                                                    {"location", true}, {"url", true},        {"user", true},
                                                    {"driver", false},  {"properties", false}};
@@ -176,7 +181,6 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
     case ShowKind::kRoleMembers: return kRoleMembers;
     case ShowKind::kPrivileges: return kPrivileges;
     case ShowKind::kUserPrivileges: return kUserPrivileges;
-    case ShowKind::kPrivilegeCommands: return kPrivilegeCommands;
     case ShowKind::kIndexes: return kIndexes;
     case ShowKind::kConstraints: return kConstraints;
     case ShowKind::kGraphType: return kGraphType;
@@ -192,14 +196,43 @@ const std::vector<ShowColumn>& show_columns(ShowKind kind) {
   return kIndexes;
 }
 
-// Commands about users, roles and databases are statements of their own.
+std::vector<ShowColumn> columns_as_commands(ShowKind kind) {
+  if (kind == ShowKind::kUsers) return {{"command", true}, {"user", false}, {"roles", false}};
+  if (kind == ShowKind::kRoles) return {{"command", true}, {"role", false}, {"immutable", false}};
+  if (kind == ShowKind::kRoleMembers)
+    return {{"command", true}, {"role", false}, {"member", true}, {"immutable", false}};
+  std::vector<ShowColumn> columns = {{"command", true},
+                                     {"access", false, true},
+                                     {"action", false, true},
+                                     {"roles", false, true},
+                                     {"immutable", false}};
+  if (kind == ShowKind::kUserPrivileges) columns.push_back({"users", true, true});
+  return columns;
+}
+
+std::vector<ShowColumn> columns_of_show(const ShowCommand& c) {
+  std::vector<ShowColumn> columns = c.as_commands ? columns_as_commands(c.show) : show_columns(c.show);
+  if (c.with_auth) columns.insert(columns.end(), {{"provider", true}, {"auth", true}});
+  return columns;
+}
+
+bool reads_no_graph(const Clause* c) {
+  using enum ClauseKind;
+  return c->kind == kShow || c->kind == kWith || c->kind == kUnwind || c->kind == kReturn;
+}
+
+}  // namespace
+
+// Commands about users, roles and databases do not mix with clauses on a graph, and most are statements of their own.
 void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole role) {
   const ShowCommand& c = *part.clauses[at]->as<ShowClause>().command;
-  const bool administrative = c.show == ShowKind::kDatabases || c.show == ShowKind::kAliases ||
-                              c.show == ShowKind::kDroppedDatabases ||
-                              (c.show >= ShowKind::kUsers && c.show <= ShowKind::kPrivilegeCommands);
-  const bool alone = role == QueryRole::kStatement && part.clauses.size() == 2 && result_of(part.clauses) != nullptr;
-  if (administrative && !alone) fail("This SHOW can only be combined with a RETURN behind its YIELD", c.position);
+  if (c.show == ShowKind::kDatabases || c.show == ShowKind::kCurrentUser) {
+    if (role != QueryRole::kStatement || !std::ranges::all_of(part.clauses, reads_no_graph))
+      fail("This SHOW can only be combined with other SHOW commands, WITH, UNWIND and RETURN", c.position);
+  } else if (effects_of(c).has(Effect::kReadsRecords)) {
+    const bool alone = role == QueryRole::kStatement && part.clauses.size() == 2 && result_of(part.clauses) != nullptr;
+    if (!alone) fail("This SHOW can only be combined with a RETURN behind its YIELD", c.position);
+  }
   if (role == QueryRole::kExists || role == QueryRole::kCollect)
     fail("A subquery expression cannot contain SHOW or TERMINATE", c.position);
 }
@@ -207,7 +240,7 @@ void Analyzer::check_show_place(const SingleQuery& part, size_t at, QueryRole ro
 // Assigns slots to the wanted fields, then analyses the rest of YIELD and WHERE over them.
 void Analyzer::show(ShowCommand* c, Scope* scope, const Scope& fixed) {
   out_.effects.add(effects_of(*c));
-  const std::vector<ShowColumn>& columns = show_columns(c->show);
+  const std::vector<ShowColumn> columns = columns_of_show(*c);
   for (Expr* name : c->names) plain(name, *scope, "a command");
   if (!c->has_yield || c->yield_star) {
     for (const ShowColumn& column : columns) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cypher/expression/mentions.h"
 #include "cypher/functions/registry.h"
 #include "cypher/procedures/registry.h"
 #include "cypher/semantic/analyzer.h"
@@ -108,7 +109,12 @@ class Analyzer {
   // ---- SEARCH (analyze_search.cc)
   void append_search(MatchClause* c, Chain* chain);
   CallProcedureClause* search_call(const SearchSubclause& search, bool nodes, const Scope& outer);
-  void search_predicate(SearchSubclause* search, Scope scope);
+  Expr* conjunction(std::vector<Expr*> conjuncts, Position position);  // null if there is none
+  std::vector<Expr*> conditions_of(const PatternPart& element, const std::string& variable, Position position);
+  std::vector<Expr*> conditions_on_hit(const MatchClause& analysed, MatchClause* written, const SlotSet& others,
+                                       Slot score);
+  void search_filter(SearchSubclause* search, std::vector<Expr*> of_match, Scope scope, const Scope& of_clause);
+  void inner_search_predicate(SearchSubclause* search, const Scope& scope, const Scope& of_clause);
   Expr* constant(graph::Value value, Position position);
 
   // ---- GROUP BY, and aggregations that are not projected (analyze_grouping.cc)

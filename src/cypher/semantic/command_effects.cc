@@ -25,8 +25,7 @@ Effects effects_of_show(ShowKind kind) {
     case ShowKind::kRoles:
     case ShowKind::kRoleMembers:
     case ShowKind::kPrivileges:
-    case ShowKind::kUserPrivileges:
-    case ShowKind::kPrivilegeCommands: return {Effect::kReadsRecords};
+    case ShowKind::kUserPrivileges: return {Effect::kReadsRecords};
   }
   return {Effect::kReadsGraph};
 }

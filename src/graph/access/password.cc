@@ -2,9 +2,13 @@
 
 #include <argon2.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <new>
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
 
 #include "base/check.h"
 #include "graph/access/password_cost.h"
@@ -34,6 +38,21 @@ std::string hash_password(std::string_view password, env::Random& random) {
   GRAFT_CHECK(result == ARGON2_OK);
   encoded.resize(std::strlen(encoded.c_str()));
   return encoded;
+}
+
+bool is_password_hash(std::string_view text) {
+  constexpr size_t kSaltDigits = (4 * kSaltBytes + 2) / 3, kHashDigits = (4 * kHashBytes + 2) / 3;  // of Base64
+  const auto is_base64 = [](std::string_view digits) {
+    return std::ranges::all_of(digits, [](char c) { return absl::ascii_isalnum(c) || c == '+' || c == '/'; });
+  };
+  const auto has_costs = [&](uint32_t memory_kib, uint32_t passes) {
+    const std::string costs = fmt::format("$argon2id$v=19$m={},t={},p={}$", memory_kib, passes, kLanes);
+    if (!text.starts_with(costs) || text.size() != costs.size() + kSaltDigits + 1 + kHashDigits) return false;
+    const std::string_view rest = text.substr(costs.size());
+    return is_base64(rest.substr(0, kSaltDigits)) && rest[kSaltDigits] == '$' &&
+           is_base64(rest.substr(kSaltDigits + 1));
+  };
+  return has_costs(kMemoryKib, kPasses) || has_costs(ARGON2_MIN_MEMORY, ARGON2_MIN_TIME);
 }
 
 bool verify_password(std::string_view hash, std::string_view password) {

@@ -65,6 +65,7 @@ constexpr auto kInfos = std::to_array<PrivilegeInfo>({
     {kSetUserHome, Scope::kDbms, Detail::kNone, "set_user_home_database", "SET USER HOME DATABASE"},
     {kDropUser, Scope::kDbms, Detail::kNone, "drop_user", "DROP USER"},
     {kShowUser, Scope::kDbms, Detail::kNone, "show_user", "SHOW USER|USERS"},
+    {kShowUserCredentials, Scope::kDbms, Detail::kNone, "show_user_credentials", "SHOW USER CREDENTIALS|CREDENTIAL"},
     {kUserManagement, Scope::kDbms, Detail::kNone, "user_management", "USER MANAGEMENT"},
     {kCreateRole, Scope::kDbms, Detail::kNone, "create_role", "CREATE ROLE"},
     {kRenameRole, Scope::kDbms, Detail::kNone, "rename_role", "RENAME ROLE"},
@@ -152,14 +153,15 @@ bool covers(PrivilegeAction wide, PrivilegeAction action) {
     case kAllOnDatabase:
       return action == kAccess || action == kReadHistory || is_between(action, kCreateIndex, kNameManagement);
     case kAlterUser: return is_between(action, kSetPasswords, kSetUserHome);
-    case kUserManagement: return is_between(action, kCreateUser, kShowUser);
+    case kUserManagement: return is_between(action, kCreateUser, kShowUser) || action == kShowUserCredentials;
     case kRoleManagement: return is_between(action, kCreateRole, kShowRole);
     case kPrivilegeManagement: return is_between(action, kShowPrivilege, kRemovePrivilege);
     case kAlterDatabase: return action == kSetDatabaseAccess;
     case kDatabaseManagement: return is_between(action, kCreateDatabase, kSetDatabaseAccess);
     case kAliasManagement: return is_between(action, kCreateAlias, kShowAlias);
     case kAllOnDbms:
-      return is_between(action, kExecuteProcedure, kShowSettings) || is_between(action, kCreateDatabase, kImpersonate);
+      return is_between(action, kExecuteProcedure, kShowSettings) ||
+             is_between(action, kCreateDatabase, kShowUserCredentials);
     default: return false;
   }
 }

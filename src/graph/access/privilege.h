@@ -89,7 +89,9 @@ enum class PrivilegeAction : uint8_t {
   kAliasManagement = 133,
   // On the DBMS
   kImpersonate = 134,
+  kShowUserCredentials = 135,
 };
+inline constexpr uint8_t kFormatWithShowUserCredentials = 11;
 
 // The limits of one role.
 inline constexpr size_t kMaxPrivileges = 10'000, kMaxPrivilegeBytes = size_t{1} << 20;

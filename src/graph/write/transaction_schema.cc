@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/checksum.h"
+#include "base/error_detail.h"
 #include "graph/catalog/schema_check.h"
 #include "graph/catalog/shape_rules.h"
 #include "graph/read/pair_unique.h"
@@ -106,7 +107,8 @@ Status GraphMutations::State::apply_create_index(IndexDefinition definition, boo
                                             : lookup.indexes_on(definition.entity, definition.labels_or_types[0]);
   for (const IndexDefinition* other : similar) {
     if (same_target(*other, definition) && !(has_twin && other->unique && definition.unique))
-      return Error{ErrorCode::kIndexAlreadyExists, "An equivalent index already exists: `" + other->name + "`"};
+      return Error{ErrorCode::kIndexAlreadyExists, "An equivalent index already exists: `" + other->name + "`",
+                   definition.unique ? ErrorDetail::kOfConstraint : ErrorDetail::kNone};
   }
   if (definition.id >= kMaxIndexes) return numbers_used_up("index", kUsableIndexes);
   Mark mark = here();

@@ -19,7 +19,7 @@
 //   9  the history records which statement a batch belongs to; properties hold maps and nested lists
 //  10  an undo protects the history; the privilege READ HISTORY
 //  11  closed rules share their keys; the history records all that a commit has undone, and whether triggers see it;
-//      jobs have schedules; a database's reads can be linearizable
+//      jobs have schedules; a database's reads can be linearizable; the privilege SHOW USER CREDENTIALS
 
 #include <cstdint>
 #include <string>

@@ -183,7 +183,8 @@ void RestExchange::on_body(Result<std::string> body) {
     }
     case Kind::kRefresh: {
       const Result<std::string> token = tokens.refresh(token_.view());
-      return token.ok() ? send(fmt::format(R"({{"jwt":"{}"}})", *token)) : fail(token.error());
+      if (!token.ok()) return fail(token.error());
+      return send(fmt::format(R"({{"jwt":"{}","is_admin":{}}})", *token, tokens.is_admin(login_.user)));
     }
     case Kind::kLogout:
       tokens.revoke(token_.view());

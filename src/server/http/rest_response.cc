@@ -120,6 +120,14 @@ std::string tugraph_summary(const Value* stats) {
   return created + (created.empty() || deleted.empty() ? "" : " ") + deleted;
 }
 
+// One line for each operator, with its inputs indented below it.
+void append_plan_lines(const Value& plan, size_t depth, std::string* out) {
+  out->append(4 * depth, ' ').append(plan.find("operatorType")->as_string());
+  if (const Value* details = plan.find("args")->find("Details")) out->append(" [").append(details->as_string()) += ']';
+  *out += '\n';
+  for (const Value& input : plan.find("children")->as_list()) append_plan_lines(input, depth + 1, out);
+}
+
 }  // namespace
 
 void RestResponse::begin(const Value& fields) {
@@ -167,11 +175,20 @@ Status RestResponse::write_cell(PackReader* in, size_t max_bytes, Column* column
 }
 
 void RestResponse::summarize(const Value& metadata) {
+  if (shape_ != RestShape::kTable) return;
+  const auto answer_with = [this](const char* column, const std::string& text) {
+    columns_ = {{column}};
+    append_value(Value::list({Value::string(text)}));
+    rows_ = 1;
+  };
   const Value* type = metadata.find("type");
-  if (shape_ != RestShape::kTable || has_columns() || type == nullptr || type->as_string() != "w") return;
-  columns_.push_back({"<SUMMARY>"});
-  append_value(Value::list({Value::string(tugraph_summary(metadata.find("stats")))}));
-  rows_ = 1;
+  if (const Value* plan = metadata.find("plan")) {  // of EXPLAIN, which has no rows
+    std::string lines = "Execution Plan:\n";
+    append_plan_lines(*plan, 0, &lines);
+    answer_with("@plan", lines);
+  } else if (!has_columns() && type != nullptr && type->as_string() == "w") {
+    answer_with("<SUMMARY>", tugraph_summary(metadata.find("stats")));
+  }
 }
 
 // The header follows the rows, because only they show the types of the columns.

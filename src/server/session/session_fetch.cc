@@ -67,8 +67,9 @@ void Session::handle_fetch(const FetchRequest& request) {
     if (fetch.result == nullptr)
       return fail({ErrorCode::kRequestInvalid, fmt::format("There is no open result with qid {}.", fetch.qid)});
   }
-  // A write has already run to completion; a read need not.
-  if (request.discard && request.n == -1 && !fetch.result->runs_batches()) {
+  // A write has already run to completion. A read need not, unless its client waits for the profile.
+  const bool is_profiled = fetch.result->prepared()->mode() == cypher::QueryMode::kProfile;
+  if (request.discard && request.n == -1 && !fetch.result->runs_batches() && !is_profiled) {
     fetch.result->rows().clear();
     fetch.result->abandon();
   }

@@ -151,9 +151,9 @@ Result<std::vector<SchemaRule>> read_schema_rules(const AskNamedRows& ask, const
     }
     rules.push_back(std::move(rule));
   };
-  GRAFT_TRY_ASSIGN(graph::List constraints, ask("SHOW CONSTRAINTS YIELD *"));
+  GRAFT_TRY_ASSIGN(graph::List constraints, ask("SHOW ALL CONSTRAINTS YIELD *"));
   if (std::ranges::any_of(constraints, [](const graph::Value& row) { return ShownRule(row).has_no_statement(); })) {
-    GRAFT_TRY_ASSIGN(constraints, ask("CYPHER 25 SHOW CONSTRAINTS YIELD *"));
+    GRAFT_TRY_ASSIGN(constraints, ask("CYPHER 25 SHOW ALL CONSTRAINTS YIELD *"));
   }
   bool has_element_types = false;
   for (const graph::Value& row : constraints) {

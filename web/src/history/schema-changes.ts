@@ -27,7 +27,7 @@ const readDefinitions = async (state: string): Promise<Definitions> => {
       (row) => [String(row.createStatement ?? row.name), describe(noun, row)] as const,
     );
   return new Map([
-    ...(await read('constraint', 'SHOW CONSTRAINTS YIELD *')),
+    ...(await read('constraint', 'SHOW ALL CONSTRAINTS YIELD *')),
     ...(await read('index', 'SHOW INDEXES YIELD * WHERE owningConstraint IS NULL')),
   ]);
 };

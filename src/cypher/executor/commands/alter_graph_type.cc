@@ -142,8 +142,9 @@ class GraphTypeChange {
     ConstraintDefinition alike = constraint;  // key and uniqueness constraints exclude each other
     if (graph::needs_index(alike.kind) && graph::needs_index(other.kind)) alike.kind = other.kind;
     if (graph::same_target(other, alike))
-      throw_error(ErrorCode::kConstraintAlreadyExists,
-                  "Constraint already exists: " + constraint_text(catalog(), other));
+      throw_error({ErrorCode::kConstraintAlreadyExists,
+                   "Constraint already exists: " + constraint_text(catalog(), other),
+                   graph::same_rule(other, constraint) ? ErrorDetail::kEquivalentConstraint : ErrorDetail::kNone});
   }
 
   void add_named(ConstraintDefinition constraint) {

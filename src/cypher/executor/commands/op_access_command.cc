@@ -98,7 +98,7 @@ class AccessCommandOperator final : public Operator {
   }
 
   AccessEditor::UserSettings settings() {
-    AccessEditor::UserSettings out{{}, command_.change_required, command_.suspended, {}};
+    AccessEditor::UserSettings out{{}, command_.change_required, command_.suspended, {}, command_.is_hashed};
     if (command_.home_database != nullptr) out.home_database = database(command_.home_database);
     if (command_.password != nullptr) out.password = new_password();
     return out;

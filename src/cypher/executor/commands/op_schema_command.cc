@@ -216,8 +216,10 @@ class SchemaCommand final : public Operator {
     require_name_free(definition.name);
     if (same != nullptr && owner_of(*same) != nullptr) {
       const char* rule = owner_of(*same)->kind == ConstraintKind::kUnique ? "uniqueness" : "key";
-      throw_error(ErrorCode::kConstraintAlreadyExists, std::string("There is a ") + rule + " constraint on " + schema +
-                                                           ", so an index is already created that matches this.");
+      throw_error({ErrorCode::kConstraintAlreadyExists,
+                   std::string("There is a ") + rule + " constraint on " + schema +
+                       ", so an index is already created that matches this.",
+                   ErrorDetail::kIndexOfConstraint});
     }
     if (same != nullptr) throw_error(ErrorCode::kIndexAlreadyExists, "There already exists an index " + schema + ".");
     unwrap(context().writer().create_index(std::move(definition)));
@@ -288,8 +290,9 @@ class SchemaCommand final : public Operator {
 
   void refuse_conflicts(const ConstraintDefinition& definition, const ConstraintDefinition* same,
                         const ConstraintDefinition* alike) const {
-    if (same != nullptr && has_name_of(*same, definition) &&
-        graph::same_property_type(same->property_type, definition.property_type)) {
+    const bool is_equivalent =
+        same != nullptr && graph::same_property_type(same->property_type, definition.property_type);
+    if (is_equivalent && has_name_of(*same, definition)) {
       throw_error({ErrorCode::kEquivalentRuleExists,
                    "An equivalent constraint already exists, '" + constraint_text(catalog(), *same) + "'.",
                    ErrorDetail::kOfConstraint});
@@ -297,18 +300,20 @@ class SchemaCommand final : public Operator {
     require_name_free(definition.name);
     if (same == nullptr) same = alike;
     if (same != nullptr)
-      throw_error(ErrorCode::kConstraintAlreadyExists,
-                  "Constraint already exists: " + constraint_text(catalog(), *same));
+      throw_error({ErrorCode::kConstraintAlreadyExists,
+                   "Constraint already exists: " + constraint_text(catalog(), *same),
+                   is_equivalent ? ErrorDetail::kEquivalentConstraint : ErrorDetail::kNone});
     if (!has_index(definition)) return;
     for (const IndexDefinition& index : catalog().indexes()) {
       if (index.kind != IndexKind::kRange || index.entity != definition.entity || index.keys != definition.keys ||
           index.labels_or_types != std::vector<uint32_t>{definition.label_or_type}) {
         continue;
       }
-      throw_error(ErrorCode::kIndexAlreadyExists,
-                  "There already exists an index " +
-                      schema_text(catalog(), index.entity, index.labels_or_types, index.keys) +
-                      ". A constraint cannot be created until the index has been dropped.");
+      throw_error({ErrorCode::kIndexAlreadyExists,
+                   "There already exists an index " +
+                       schema_text(catalog(), index.entity, index.labels_or_types, index.keys) +
+                       ". A constraint cannot be created until the index has been dropped.",
+                   ErrorDetail::kOfConstraint});
     }
   }
 

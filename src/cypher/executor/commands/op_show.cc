@@ -13,7 +13,7 @@ using graph::Value;
 
 bool passes_filter(const ShowCommand& command, const Map& row) {
   bool all = command.filter.empty() && command.names.empty();
-  if (all || command.filter == "ALL" || command.filter == "EXECUTABLE") return true;
+  if (all || command.filter == "EXECUTABLE") return true;
   Value map = Value::map(row);
   const Value* type = map.find("type");
   switch (command.show) {
@@ -65,7 +65,7 @@ class Show final : public Operator {
         break;
       case ShowKind::kConstraints:
         require_shown(graph::PrivilegeAction::kShowConstraint, "constraints");
-        rows_ = show_constraints(context());
+        rows_ = show_constraints(context(), command.lists_all || !yields("type"));
         break;
       case ShowKind::kGraphType:
         require_shown(graph::PrivilegeAction::kShowConstraint, "constraints");

@@ -1,11 +1,13 @@
 // SHOW USERS, CURRENT USER, ROLES and PRIVILEGES.
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "cypher/access/access_editor.h"
 #include "cypher/executor/commands/show_rows.h"
 #include "graph/access/access_rights.h"
+#include "graph/value/cypher_text.h"
 
 namespace graft::cypher {
 
@@ -32,10 +34,26 @@ Map user_row(const std::string& name, const UserRecord& user) {
           {"home", user.home_database.empty() ? Value() : text_value(user.home_database)}};
 }
 
-std::vector<Map> show_users(const QueryContext& context) {
+std::string create_user_text(const std::string& name, const UserRecord& user) {
+  std::string text = "CREATE USER " + graph::cypher_name(name);
+  if (user.suspended) text += " SET STATUS SUSPENDED";
+  if (!user.home_database.empty()) text += " SET HOME DATABASE " + graph::cypher_name(user.home_database);
+  text += " SET AUTH PROVIDER 'native' { SET ENCRYPTED PASSWORD '" + user.password_hash + "'";
+  return text + (user.password_change_required ? " }" : " SET PASSWORD CHANGE NOT REQUIRED }");
+}
+
+std::vector<Map> show_users(const QueryContext& context, const ShowCommand& command) {
   require_privilege(context, PrivilegeAction::kShowUser, "SHOW USER");
+  if (command.as_commands) require_privilege(context, PrivilegeAction::kShowUserCredentials, "SHOW USER CREDENTIALS");
   std::vector<Map> rows;
-  for (const auto& [name, user] : graph::all_users(context.view())) rows.push_back(user_row(name, user));
+  for (const auto& [name, user] : graph::all_users(context.view())) {
+    Map& row = rows.emplace_back(user_row(name, user));
+    if (command.as_commands) row.emplace_back("command", text_value(create_user_text(name, user)));
+    if (!command.with_auth) continue;
+    row.emplace_back("provider", text_value("native"));
+    row.emplace_back("auth", Value::map({{"changeRequired", Value::boolean(user.password_change_required)},
+                                         {"password", text_value("***")}}));
+  }
   return rows;
 }
 
@@ -66,21 +84,30 @@ std::map<std::string, std::set<std::string>> members(const graph::GraphView& vie
   return out;
 }
 
+Map role_row(const ShowCommand& command, const std::string& role, const std::string* member = nullptr) {
+  Map row = {{"role", text_value(role)}, {"member", member == nullptr ? Value() : text_value(*member)}};
+  if (!command.as_commands) return row;
+  const std::string name = graph::cypher_name(role);
+  const std::string text =
+      member == nullptr ? "CREATE ROLE " + name : "GRANT ROLE " + name + " TO USER " + graph::cypher_name(*member);
+  row.insert(row.end(), {{"command", text_value(text)}, {"immutable", Value::boolean(false)}});
+  return row;
+}
+
 std::vector<Map> show_roles(const QueryContext& context, const ShowCommand& command) {
   const bool with_users = command.show == ShowKind::kRoleMembers;
   require_privilege(context, PrivilegeAction::kShowRole, "SHOW ROLE");
   if (with_users) require_privilege(context, PrivilegeAction::kShowUser, "SHOW USER");
+  const bool needs_members = command.filter == "POPULATED" || (with_users && command.as_commands);
   std::vector<Map> rows;
   const auto members_of = members(context.view());
   for (const auto& [name, role] : graph::all_roles(context.view())) {
+    if (command.as_commands && name == graph::kPublicRole) continue;  // no command creates or grants it
     const auto found = members_of.find(name);
-    if (found == members_of.end()) {
-      if (command.filter != "POPULATED") rows.push_back({{"role", text_value(name)}});
-    } else if (!with_users) {
-      rows.push_back({{"role", text_value(name)}});
-    } else {
-      for (const std::string& member : found->second)
-        rows.push_back({{"role", text_value(name)}, {"member", text_value(member)}});
+    if (found != members_of.end() && with_users) {
+      for (const std::string& member : found->second) rows.push_back(role_row(command, name, &member));
+    } else if (found != members_of.end() || !needs_members) {
+      rows.push_back(role_row(command, name));
     }
   }
   return rows;
@@ -129,21 +156,32 @@ Holders holders(const QueryContext& context, const ShowCommand& command, const s
 std::vector<Map> show_privileges(const QueryContext& context, const ShowCommand& command,
                                  const std::vector<std::string>& names) {
   std::vector<Map> rows;
-  std::set<std::pair<std::string, bool>> commands;  // sorted; one row per command
+  struct Grant {
+    Privilege privilege;
+    std::string role;
+    List users;
+  };
+  std::map<std::string, Grant> by_command;
   for (const auto& [name, user] : holders(context, command, names)) {
     const std::optional<RoleRecord> role = graph::find_role(context.view(), name);
     if (!role) continue;
     WorkMeter::steps(1 + role->privileges.size());
     for (const Privilege& privilege : role->privileges) {
-      if (command.show == ShowKind::kPrivilegeCommands) {
-        commands.emplace(graph::command_text(privilege, name, command.as_revoke), privilege.immutable);
-      } else {
+      if (!command.as_commands) {
         rows.push_back(privilege_row(privilege, name, user));
+        continue;
       }
+      const std::string text = graph::command_text(privilege, name, command.as_revoke);
+      List& users = by_command.try_emplace(text, privilege, name).first->second.users;
+      if (users.empty() || users.back().as_string() != user) users.push_back(text_value(user));
     }
   }
-  for (const auto& [line, immutable] : commands)
-    rows.push_back({{"command", text_value(line)}, {"immutable", Value::boolean(immutable)}});
+  for (auto& [text, grant] : by_command) {
+    Map& row = rows.emplace_back(privilege_row(grant.privilege, grant.role, ""));
+    row.insert(row.end(), {{"command", text_value(text)},
+                           {"roles", Value::list({text_value(grant.role)})},
+                           {"users", Value::list(std::move(grant.users))}});
+  }
   return rows;
 }
 
@@ -153,7 +191,7 @@ std::vector<Map> show_access(const QueryContext& context, const ShowCommand& com
                              const std::vector<std::string>& names) {
   context.refuse_briefly();  // users and roles are read whole
   switch (command.show) {
-    case ShowKind::kUsers: return show_users(context);
+    case ShowKind::kUsers: return show_users(context, command);
     case ShowKind::kCurrentUser: return show_current_user(context);
     case ShowKind::kRoles:
     case ShowKind::kRoleMembers: return show_roles(context, command);

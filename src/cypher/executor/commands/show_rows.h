@@ -11,7 +11,7 @@
 namespace graft::cypher {
 
 std::vector<graph::Map> show_indexes(QueryContext& context);
-std::vector<graph::Map> show_constraints(QueryContext& context);
+std::vector<graph::Map> show_constraints(QueryContext& context, bool with_own_kinds);
 std::vector<graph::Map> show_procedures(QueryContext& context);
 std::vector<graph::Map> show_functions(QueryContext& context);
 // names: the one that is asked for; empty: all. with_sizes: they take time in proportion to the data.

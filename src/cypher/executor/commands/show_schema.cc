@@ -174,6 +174,22 @@ Value instant_of(env::Duration wall) {
   return Value::date_time({ms / 1000, static_cast<int32_t>(ms % 1000) * 1'000'000, 0, {}});
 }
 
+// Tools for Neo4j fail on a kind of constraint, or a type of property, that they do not know.
+bool is_known_to_neo4j(const ConstraintDefinition& c) {
+  if (graph::is_shape_rule(c.kind)) return graph::requires_label(c.kind);
+  return !c.property_type.contains("MAP") && !c.property_type.contains("<LIST");
+}
+
+void mention_own_kinds(const ExecutionOptions& options) {
+  if (options.server == nullptr) return;
+  options.server->warn(options.transaction_number,
+                       {.code = "Neo.ClientNotification.Schema.ConstraintsNotListed",
+                        .title = "The database has further constraints.",
+                        .description = "SHOW ALL CONSTRAINTS also lists the kinds of constraints that only Graft has.",
+                        .severity = "INFORMATION",
+                        .category = "SCHEMA"});
+}
+
 void sort_by_name(std::vector<Map>* rows) {
   auto name = [](const Map& row) { return row[1].second.as_string(); };
   std::sort(rows->begin(), rows->end(), [&](const Map& a, const Map& b) { return name(a) < name(b); });
@@ -213,15 +229,20 @@ std::vector<Map> show_indexes(QueryContext& context) {
   return rows;
 }
 
-std::vector<Map> show_constraints(QueryContext& context) {
+std::vector<Map> show_constraints(QueryContext& context, bool with_own_kinds) {
   const graph::Catalog& catalog = context.view().catalog();
   std::vector<Map> rows;
   absl::flat_hash_map<uint32_t, Value> index_names;
   for (const IndexDefinition& index : catalog.indexes()) index_names[index.id] = row_text(index.name);
+  bool has_left_out = false;
   int64_t number = catalog.constraints().empty() ? 0 : constraint_number(catalog, *catalog.constraints().begin()) - 1;
   for (const ConstraintDefinition& c : catalog.constraints()) {
     ++number;
     if (!graph::is_proven(catalog, c)) continue;
+    if (!with_own_kinds && !is_known_to_neo4j(c)) {
+      has_left_out = true;
+      continue;
+    }
     const Value index_name = index_names[c.backing_index];
     const auto tokens = c.kind == ConstraintKind::kAcyclic ? c.shape.tokens : std::vector{c.label_or_type};
     const bool declares_property = c.kind == ConstraintKind::kExists || c.kind == ConstraintKind::kPropertyType;
@@ -245,6 +266,7 @@ std::vector<Map> show_constraints(QueryContext& context) {
         {"createStatement", create_constraint_text(catalog, c)},
     });
   }
+  if (has_left_out) mention_own_kinds(context.options());
   sort_by_name(&rows);
   return rows;
 }

@@ -230,15 +230,21 @@ bool KeyConditions::by_items(SeekKey* out, Arena* arena) {
     *out = {.kind = SeekKind::kIn, .lower = make_expr(ExprKind::kList, items, arena), .needs_all_values = true};
   if (!items.empty()) return true;
   for (const SeekCondition& condition : conditions_) {
-    if (condition.expression->kind != ExprKind::kAny || !seeks_any_item(condition.expression, out)) continue;
+    if (!seeks_any_item(condition.expression, out)) continue;
     used_ = {condition};
     return true;
   }
   return false;
 }
 
-// any(x IN values WHERE x IN n.k), any(x IN n.k WHERE x IN values) or any(x IN n.k WHERE x = value)
+// any(x IN values WHERE x IN n.k), any(x IN n.k WHERE x IN values), any(x IN n.k WHERE x = value) or coll.hasAnyOf()
 bool KeyConditions::seeks_any_item(const Expr* any, SeekKey* out) const {
+  for (size_t side = 0; side < 2 && is_call(any, "coll.hasAnyOf"); ++side) {
+    if (!is_property(any->children[side]) || !known_(any->children[1 - side])) continue;
+    *out = {SeekKind::kIn, any->children[1 - side]};
+    return true;
+  }
+  if (any->kind != ExprKind::kAny) return false;
   Expr *list = any->children[0], *test = any->children[1];
   if (!is_one_of(test, {ExprKind::kIn, ExprKind::kEqual})) return false;
   const auto is_item = [&](const Expr* e) { return e->kind == ExprKind::kVariable && e->slot == any->slot; };

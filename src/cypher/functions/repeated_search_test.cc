@@ -1,6 +1,6 @@
 // Compares IN by hash with IN by comparison, and reduce() in place with separate steps.
 
-#include "cypher/expression/repeated_search.h"
+#include "cypher/functions/repeated_search.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cypher/expression/repeated_search.h"
+#include "cypher/functions/repeated_search.h"
 
 #include <algorithm>
 
