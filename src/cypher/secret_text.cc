@@ -1,6 +1,7 @@
 #include "cypher/secret_text.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/secret.h"
 #include "cypher/parser/lexer.h"
@@ -20,11 +21,12 @@ class PasswordFinder {
 
   // Whether this token is one. Tokens come in order.
   bool is_secret(const LexToken& token) {
+    const bool names_provider = std::exchange(after_auth_, false);
     switch (token.kind) {
       case TokenKind::kStringHead:
       case TokenKind::kStringMiddle:
       case TokenKind::kStringTail:
-      case TokenKind::kString: return in_call_ ? argument_ >= first_secret_ : after_password_;
+      case TokenKind::kString: return in_call_ ? argument_ >= first_secret_ : after_password_ && !names_provider;
       case TokenKind::kSymbol: note_symbol(token.raw); return false;
       case TokenKind::kIdentifier: note_word(token.raw); return false;
       case TokenKind::kEscaped: note_name(token.value); return false;
@@ -46,6 +48,7 @@ class PasswordFinder {
       begins_command_ = false;
     }
     after_password_ |= is_user_command_ && word == "password";
+    after_auth_ = (word == "auth" && name_ == "set") || (word == "provider" && name_ == "auth");
     found_ |= after_password_;
     note_name(word);
   }
@@ -86,7 +89,7 @@ class PasswordFinder {
   std::string name_;  // the last one, in lower case, with its dots
   int depth_ = 0, call_depth_ = 0, argument_ = 0, first_secret_ = 0;
   bool after_dot_ = false, in_call_ = false, begins_command_ = false, is_user_command_ = false, after_password_ = false,
-       found_ = false;
+       after_auth_ = false, found_ = false;
 };
 
 // For a text that cannot be tokenized: its prefix up to the first string, and the error.
@@ -124,8 +127,8 @@ bool is_stray_password(const std::vector<LexToken>& tokens, size_t i) {
     return i >= back && is_word_among(tokens[i - back], words);
   };
   const LexToken& token = tokens[i];
-  if (token.kind == TokenKind::kSymbol || token.kind == TokenKind::kParameter || token.kind == TokenKind::kEnd)
-    return false;
+  if (token.kind == TokenKind::kParameter || token.kind == TokenKind::kEnd) return false;
+  if (token.kind == TokenKind::kSymbol && token.raw != "@") return false;
   if (is_word_among(token, {"change", "from", "on"})) return false;
   const size_t back = follows(1, {"from"}) ? 2 : follows(1, {"to"}) && follows(3, {"from"}) ? 4 : 1;
   return follows(back, {"password"}) && follows(back + 1, {"set", "plaintext", "encrypted"});

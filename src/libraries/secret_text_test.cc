@@ -28,6 +28,8 @@ TEST(SecretText, PasswordsBecomeParameters) {
 
 TEST(SecretText, ParametersMayBePasswordsToo) {
   EXPECT_EQ(taken("CALL dbms.security.changePassword($old, $new)"), "CALL dbms.security.changePassword($old, $new)");
+  EXPECT_EQ(taken("ALTER USER password SET AUTH 'native' {SET PASSWORD 'x'}"),
+            "ALTER USER password SET AUTH 'native' {SET PASSWORD $`******`}|x");
   EXPECT_EQ(taken("ALTER USER bob SET PASSWORD $new"), "ALTER USER bob SET PASSWORD $new");
 }
 
@@ -41,6 +43,7 @@ TEST(SecretText, OrdinaryStatementsStayAsTheyAre) {
 
 TEST(SecretText, MistypedCommandsEndAtTheirPassword) {
   EXPECT_EQ(taken("CRATE USER bob SET PASSWORD 'x' CHANGE REQUIRED"), "CRATE USER bob SET PASSWORD ******");
+  EXPECT_EQ(taken("CREATE USER bob SET PASSWORD @home"), "CREATE USER bob SET PASSWORD ******");
   EXPECT_EQ(taken("CREATE USER bob SET PASSWORD top-secret"), "CREATE USER bob SET PASSWORD ******");
   EXPECT_EQ(taken("ALTER CURRENT USER SET PASSWORD FROM $old TO `x`"),
             "ALTER CURRENT USER SET PASSWORD FROM $old TO ******");

@@ -119,7 +119,7 @@ void drop_schema(QueryContext& context) {
   if (std::ranges::any_of(context.view().catalog().constraints(), &graph::ConstraintDefinition::dependent))
     rows_of(context, "CYPHER 25 ALTER CURRENT GRAPH TYPE SET {}", {}, QueryType::kSchema);
   for (const char* kind : {"CONSTRAINT", "INDEX"}) {
-    for (const Row& row : rows_of(context, fmt::format("SHOW {} YIELD name, type WHERE type <> 'LOOKUP'", kind)))
+    for (const Row& row : rows_of(context, fmt::format("SHOW ALL {} YIELD name, type WHERE type <> 'LOOKUP'", kind)))
       rows_of(context, fmt::format("DROP {} {}", kind, graph::quoted_name(row[0].as_string())), {}, QueryType::kSchema);
   }
 }

@@ -10,7 +10,7 @@ struct Mentions {
     if (slots != nullptr) slots->insert(slot);
   }
   SlotSet* slots = nullptr;
-  bool volatile_call = false;
+  bool volatile_call = false, random_call = false;
 };
 
 void collect_mentions(const Expr* e, Mentions* out);
@@ -97,6 +97,7 @@ void collect_mentions(const Expr* e, Mentions* out) {
   if (!e) return;
   if (e->kind == ExprKind::kVariable) out->insert(e->slot);
   out->volatile_call |= e->function != nullptr && e->function->effects.stability == Stability::kNever;
+  out->random_call |= e->function != nullptr && e->function->effects.random;
   for (const Expr* child : e->children) collect_mentions(child, out);
   collect_labels(e->labels, out);
   if (e->pattern) collect_mentions(e->pattern, out);
@@ -146,6 +147,8 @@ void collect_slots(const PathPattern* path, SlotSet* out) { mentions_of(path, ou
 void collect_slots(const Query* query, SlotSet* out) { mentions_of(query, out); }
 bool has_volatile_call(const Expr* e) { return mentions_of(e, nullptr).volatile_call; }
 bool has_volatile_call(const Clause* clause) { return mentions_of(clause, nullptr).volatile_call; }
+bool has_random_call(const Expr* e) { return mentions_of(e, nullptr).random_call; }
+bool has_random_call(const PathPattern* path) { return mentions_of(path, nullptr).random_call; }
 
 SlotSet slots_of(const Expr* e, const SlotSet& scope) {
   SlotSet all, out;

@@ -19,6 +19,9 @@ void collect_slots(const Query* query, SlotSet* out);
 // Whether the expression or clause calls a function like rand() anywhere, also in its patterns and subqueries.
 bool has_volatile_call(const Expr* e);
 bool has_volatile_call(const Clause* clause);
+// The same for the functions that are known to be random, which leaves out those with unknown effects.
+bool has_random_call(const Expr* e);
+bool has_random_call(const PathPattern* path);
 
 // The slots that `e` mentions and that are in `scope`.
 SlotSet slots_of(const Expr* e, const SlotSet& scope);

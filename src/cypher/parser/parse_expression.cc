@@ -2,6 +2,7 @@
 // access.
 
 #include <algorithm>
+#include <array>
 
 #include "cypher/parser/copy_tree.h"
 #include "cypher/parser/parser_impl.h"
@@ -213,7 +214,10 @@ Expr* Parser::is_predicate(Expr* left) {
 Expr* Parser::chronological_test(Expr* left, Position position) {
   const bool is_order = is_word("BEFORE") || is_word("AFTER");
   if (!is_order && !(is_word("SAME") && (is_word("INSTANT", 1) || is_word("REPRESENTATION", 1)))) return nullptr;
-  const Reading preferred = language_ == LanguageVersion::kCypher25 ? Reading::kKeyword : Reading::kName;
+  // In `n IS After AND (...)`, the operand would be a call of a function `AND`, which only the analysis refuses.
+  const bool ends_label = std::ranges::any_of(std::array{"AND", "OR", "XOR", "MATCH", "CREATE", "MERGE", "RETURN"},
+                                              [&](const char* next) { return is_word(next, 1); });
+  const Reading preferred = language_ == LanguageVersion::kCypher25 && !ends_label ? Reading::kKeyword : Reading::kName;
   if (is_order && (only_cypher5_ || choose_reading(preferred) == Reading::kName)) return nullptr;  // a label
   needs_cypher25("IS SAME");
   const auto compare = [&](ExprKind kind, std::string_view bound) {

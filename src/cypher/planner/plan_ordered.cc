@@ -133,7 +133,10 @@ std::optional<MatchBuilder::Expectation> MatchBuilder::match_in_order(QueryGraph
   const bool wins_first_rows =
       in_order.is_best || in_order.cost * first_share / in_order.share < unordered.cost + unordered.rows;
   // A subquery with many runs may match its pattern once for all of them, which no method of a single run can do.
-  if (!wins_first_rows && !wanted.of_page && choose_subquery_join(*g, unordered, *s, order)) return std::nullopt;
+  MatchState first_row = unordered;
+  first_row.cost = std::min(unordered.cost,
+                            in_order.cost * std::max(first_share, 1 / std::max(1.0, unordered.rows)) / in_order.share);
+  if (!in_order.is_best && !wanted.of_page && choose_subquery_join(*g, first_row, *s, order)) return std::nullopt;
   const bool stays_with_index = has_many_ties && wins_first_rows && in_order.has_small_regret;
 
   // A write holds what it reads, and an aggregation may only count the matches instead of listing them.

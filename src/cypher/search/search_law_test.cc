@@ -153,7 +153,7 @@ class SearchLaw : public ::testing::Test {
   }
 
   RandomSearch search() {
-    RandomSearch s{.nodes = below(4) != 0, .fulltext = below(3) == 0, .may_fail = below(6) == 0};
+    RandomSearch s{.nodes = below(4) != 0, .fulltext = below(3) == 0, .may_fail = below(4) == 0};
     s.index = s.fulltext ? s.nodes ? "words" : "linkWords" : s.nodes ? "vectors" : "linkVectors";
     if (below(5) == 0) s.index = "$" + s.index;
     s.query = s.fulltext ? one_of({"'w1'", "'w0 w7 w250'", "'w1 AND w2'", "'w1* -w2'", "'w299'"}) : vector();

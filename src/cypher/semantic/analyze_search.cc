@@ -127,11 +127,10 @@ std::vector<Expr*> Analyzer::conditions_of(const PatternPart& element, const std
 std::vector<Expr*> Analyzer::conditions_on_hit(const MatchClause& analysed, MatchClause* written, const SlotSet& others,
                                                Slot score) {
   const SearchSubclause& search = *analysed.search;
-  MatchClause only_patterns;
-  only_patterns.patterns = analysed.patterns;
   SlotSet read_by_patterns;
   for (const PathPattern* path : analysed.patterns) collect_slots(path, &read_by_patterns);
-  if (read_by_patterns.contains(score) || has_volatile_call(&only_patterns)) {
+  const auto is_random = [](const PathPattern* path) { return has_random_call(path); };
+  if (read_by_patterns.contains(score) || std::ranges::any_of(analysed.patterns, is_random)) {
     fail(
         "The pattern applies before SEARCH, so it can use neither the score nor a random value: move that condition "
         "into the WHERE of the MATCH",
@@ -143,7 +142,7 @@ std::vector<Expr*> Analyzer::conditions_on_hit(const MatchClause& analysed, Matc
   add_conjuncts_of(written->where, &copies);
   GRAFT_CHECK(conjuncts.size() == copies.size());
   for (size_t i = 0; i < conjuncts.size(); ++i) {
-    if (!slots_of(conjuncts[i], {score}).empty() || has_volatile_call(conjuncts[i])) continue;
+    if (!slots_of(conjuncts[i], {score}).empty() || has_random_call(conjuncts[i])) continue;
     (slots_of(conjuncts[i], others).empty() ? on_hit : on_others).push_back(copies[i]);
   }
   if (on_others.empty() && has_only_searched_entity(analysed, others)) {
