@@ -177,6 +177,9 @@ TEST_F(OrderedPages, APageForEachOfManyRowsMatchesItsPatternOnce) {
       "MATCH (r:Reader) CALL (r) { MATCH (r)-[:WATCHES]->(:Tag)<-[:HAS]-(p:Post) WHERE p.day > 297 "
       "RETURN p ORDER BY p.day DESC LIMIT 30 } RETURN count(*)";
   EXPECT_LT(hits_of(text), 5'000);
+  EXPECT_LT(hits_of("MATCH (r:Reader) CALL (r) { MATCH (p:Post) WHERE p.id % 100 = r.id AND p.day >= 0 "
+                    "RETURN p ORDER BY p.day DESC LIMIT 10 } RETURN count(*)"),
+            10'000);
 }
 
 TEST_F(OrderedPages, ANamedFunctionDoesNotKeepThePageFromStopping) {

@@ -114,6 +114,13 @@ std::optional<MatchBuilder::Expectation> MatchBuilder::match_in_order(QueryGraph
   if (!ordered) return std::nullopt;
   const Slot entity = entity_of(ordered->leaf, *g);
   const bool is_expected_to_win = ordered->is_best || ordered->cost < unordered.cost + unordered.rows;
+  // A subquery with many runs may build one table for all of them, which a method that takes turns would never finish.
+  if (!ordered->is_best && !wanted.of_page && s->runs > 1) {
+    MatchState cheaper = unordered;
+    cheaper.cost = std::min(unordered.cost, ordered->cost);
+    const bool has_join = std::ranges::contains(unordered.steps, MatchStep::kJoin, &MatchStep::kind);
+    if ((has_join && !is_expected_to_win) || choose_subquery_join(*g, cheaper, *s, order)) return std::nullopt;
+  }
   PageMethods methods{.ordered = *std::move(ordered)};
   const LeafChoice& leaf = methods.ordered.leaf;
   std::ranges::copy_if(wanted.ties, std::inserter(methods.ties, methods.ties.end()),
@@ -132,11 +139,6 @@ std::optional<MatchBuilder::Expectation> MatchBuilder::match_in_order(QueryGraph
   const double first_share = in_order.share - wanted.rows / std::max(1.0, unordered.rows);
   const bool wins_first_rows =
       in_order.is_best || in_order.cost * first_share / in_order.share < unordered.cost + unordered.rows;
-  // A subquery with many runs may match its pattern once for all of them, which no method of a single run can do.
-  MatchState first_row = unordered;
-  first_row.cost = std::min(unordered.cost,
-                            in_order.cost * std::max(first_share, 1 / std::max(1.0, unordered.rows)) / in_order.share);
-  if (!in_order.is_best && !wanted.of_page && choose_subquery_join(*g, first_row, *s, order)) return std::nullopt;
   const bool stays_with_index = has_many_ties && wins_first_rows && in_order.has_small_regret;
 
   // A write holds what it reads, and an aggregation may only count the matches instead of listing them.

@@ -100,20 +100,18 @@ Expr* subplan_of(PlanStream* inner, const SlotSet& arguments, Slot column, PlanD
 }  // namespace
 
 // An operand that does not depend on the candidate is computed once for each incoming row. As in Neo4j, `n.k > rand()`
-// therefore compares all entities with one value. The pattern of the MATCH, or a test of the row alone, may guard an
-// operand that would fail, as in `d <> 0 AND n.k > 1 / d`. Beside such a guard only the random operands move.
+// therefore compares all entities with one value. A test of the row alone may guard an operand that would fail, as in
+// `d <> 0 AND n.k > 1 / d`, so beside such a test only the volatile operands move.
 void PlanBuilder::draw_search_operands(const SearchSubclause& search, PlanStream* s) {
   std::vector<Expr*> conjuncts;
   split_conjunction(search.where, &conjuncts);
   const auto reads_candidate = [&](const Expr* e) { return !slots_of(e, {search.candidate}).empty(); };
-  const bool has_guard = !std::ranges::all_of(conjuncts, reads_candidate) ||
-                         std::ranges::contains(conjuncts, ExprKind::kExists, &Expr::kind);
+  const bool has_guard = !std::ranges::all_of(conjuncts, reads_candidate);
   for (Expr* test : conjuncts) {
     if (!(is_value_test(test) || test->kind == ExprKind::kIn) || !reads_candidate(test)) continue;
     for (Expr*& operand : test->children) {
       const bool computes_from_row = operand->kind != ExprKind::kVariable && !slots_of(operand, s->bound).empty();
-      const bool moves = has_guard ? has_random_call(operand) : computes_from_row || has_volatile_call(operand);
-      if (!moves || reads_candidate(operand)) continue;
+      if (!((computes_from_row && !has_guard) || has_volatile_call(operand)) || reads_candidate(operand)) continue;
       const Slot slot = draft_.new_slot(SlotKind::kValue);
       auto* projection = draft_.node<PlanProjection>();
       projection->items = {{slot, lower(operand, *s)}};
@@ -196,8 +194,10 @@ void PlanBuilder::search_listing(const SearchSubclause& search, std::vector<Expr
   match->where = conjunction_of(std::move(conjuncts), draft_.arena());
   match_.match(*match, &inner);
   constexpr double kNearlyAll = 0.9;
+  // A function with unknown effects may run a statement, whose cost no turn of the listing would limit.
   plans->expects_hits_to_pass =
-      !plans->labels.empty() && inner.rows >= kNearlyAll * entities_with(plans->labels, search.entity, estimates_);
+      has_volatile_call(search.where) ||
+      (!plans->labels.empty() && inner.rows >= kNearlyAll * entities_with(plans->labels, search.entity, estimates_));
   defer_all_errors(inner.top, draft_.plan().slots);
   if (match->patterns.size() > 1) {
     auto* distinct = draft_.node<PlanDistinct>();

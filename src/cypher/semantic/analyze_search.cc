@@ -124,28 +124,31 @@ std::vector<Expr*> Analyzer::conditions_of(const PatternPart& element, const std
 
 // The predicates, not yet analysed, that an entity has to pass for the MATCH to have a row with it. `written` is a copy
 // of the clause from before its analysis. Conditions on the score, and random ones, are left to the hits.
-std::vector<Expr*> Analyzer::conditions_on_hit(const MatchClause& analysed, MatchClause* written, const SlotSet& others,
+std::vector<Expr*> Analyzer::conditions_on_hit(MatchClause* analysed, MatchClause* written, const SlotSet& others,
                                                Slot score) {
-  const SearchSubclause& search = *analysed.search;
+  const SearchSubclause& search = *analysed->search;
   SlotSet read_by_patterns;
-  for (const PathPattern* path : analysed.patterns) collect_slots(path, &read_by_patterns);
+  for (const PathPattern* path : analysed->patterns) collect_slots(path, &read_by_patterns);
   const auto is_random = [](const PathPattern* path) { return has_random_call(path); };
-  if (read_by_patterns.contains(score) || std::ranges::any_of(analysed.patterns, is_random)) {
+  if (read_by_patterns.contains(score) || std::ranges::any_of(analysed->patterns, is_random)) {
     fail(
         "The pattern applies before SEARCH, so it can use neither the score nor a random value: move that condition "
         "into the WHERE of the MATCH",
-        analysed.patterns[0]->position);
+        analysed->patterns[0]->position);
   }
 
   std::vector<Expr*> conjuncts, copies, on_hit, on_others;
-  add_conjuncts_of(analysed.where, &conjuncts);
+  add_conjuncts_of(analysed->where, &conjuncts);
   add_conjuncts_of(written->where, &copies);
   GRAFT_CHECK(conjuncts.size() == copies.size());
   for (size_t i = 0; i < conjuncts.size(); ++i) {
     if (!slots_of(conjuncts[i], {score}).empty() || has_random_call(conjuncts[i])) continue;
-    (slots_of(conjuncts[i], others).empty() ? on_hit : on_others).push_back(copies[i]);
+    const bool reads_others = !slots_of(conjuncts[i], others).empty();
+    (reads_others ? on_others : on_hit).push_back(copies[i]);
+    if (!reads_others && has_volatile_call(conjuncts[i])) conjuncts[i] = nullptr;  // a second call may disagree
   }
-  if (on_others.empty() && has_only_searched_entity(analysed, others)) {
+  if (std::erase(conjuncts, nullptr) > 0) analysed->where = conjunction(std::move(conjuncts), search.position);
+  if (on_others.empty() && has_only_searched_entity(*analysed, others)) {
     const PatternPart& element = *written->patterns[0]->parts[search.entity == graph::EntityKind::kNode ? 0 : 1];
     on_hit.insert_range(on_hit.begin(), conditions_of(element, search.variable, search.position));
     return on_hit;
@@ -242,7 +245,7 @@ void Analyzer::append_search(MatchClause* c, Chain* chain) {
   for (const auto& [name, variable] : chain->scope) {
     if (!before.contains(name) && variable.slot != hit && variable.slot != score) others.insert(variable.slot);
   }
-  search_filter(c->search, conditions_on_hit(*c, written, others, score), outer, chain->scope);
+  search_filter(c->search, conditions_on_hit(c, written, others, score), outer, chain->scope);
   if (search.where != nullptr) call->search = c->search;
   if (!std::exchange(c->optional, false)) {
     chain->clauses.insert(chain->clauses.end(), {call, c});

@@ -111,8 +111,7 @@ class Analyzer {
   CallProcedureClause* search_call(const SearchSubclause& search, bool nodes, const Scope& outer);
   Expr* conjunction(std::vector<Expr*> conjuncts, Position position);  // null if there is none
   std::vector<Expr*> conditions_of(const PatternPart& element, const std::string& variable, Position position);
-  std::vector<Expr*> conditions_on_hit(const MatchClause& analysed, MatchClause* written, const SlotSet& others,
-                                       Slot score);
+  std::vector<Expr*> conditions_on_hit(MatchClause* analysed, MatchClause* written, const SlotSet& others, Slot score);
   void search_filter(SearchSubclause* search, std::vector<Expr*> of_match, Scope scope, const Scope& of_clause);
   void inner_search_predicate(SearchSubclause* search, const Scope& scope, const Scope& of_clause);
   Expr* constant(graph::Value value, Position position);
