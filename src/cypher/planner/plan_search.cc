@@ -193,11 +193,11 @@ void PlanBuilder::search_listing(const SearchSubclause& search, std::vector<Expr
   conjuncts.push_back(match->where);
   match->where = conjunction_of(std::move(conjuncts), draft_.arena());
   match_.match(*match, &inner);
-  constexpr double kNearlyAll = 0.9;
+  constexpr double kMost = 0.5;
   // A function with unknown effects may run a statement, whose cost no turn of the listing would limit.
   plans->expects_hits_to_pass =
       has_volatile_call(search.where) ||
-      (!plans->labels.empty() && inner.rows >= kNearlyAll * entities_with(plans->labels, search.entity, estimates_));
+      (!plans->labels.empty() && inner.rows >= kMost * entities_with(plans->labels, search.entity, estimates_));
   defer_all_errors(inner.top, draft_.plan().slots);
   if (match->patterns.size() > 1) {
     auto* distinct = draft_.node<PlanDistinct>();
