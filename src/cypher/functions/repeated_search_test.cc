@@ -37,7 +37,7 @@ class RandomValues {
       case 5: return Value::floating(kFloats[below(8)]);
       case 6: return Value::string(below(2) == 0 ? "1" : "");
       case 7: return Value::date({below(2)});
-      case 8: return Value::duration({below(2), below(2) * 30, 0, 0});
+      case 8: return Value::duration({below(2), below(2) * int64_t{30}, 0, 0});
       case 9: return Value::date_time({below(2), 0, below(2) * 3600, below(2) == 0 ? "" : "Europe/Paris"});
       case 10: return Value::time({below(2) * 3'600'000'000'000, below(2) * 3600});
       case 11: return Value::point({below(2) == 0 ? 7203u : 9157u, kFloats[below(5)], 1, 0});
