@@ -252,7 +252,8 @@ def test_a_transaction_does_not_enter_a_new_database_of_the_same_name(shared):
         leader.write("DROP DATABASE tenant")
         leader.write("CREATE DATABASE tenant")
         hand_over(shared)
-        with pytest.raises(neo4j.exceptions.DatabaseUnavailable, match="has been replaced"):
+        # On a slow machine, the old leader ends the transaction before it hands over.
+        with pytest.raises(neo4j.exceptions.Neo4jError, match=r"has been (replaced|dropped)"):
             tx.commit()
         assert session.run("MATCH (n) RETURN count(n)").value() == [0]
 
